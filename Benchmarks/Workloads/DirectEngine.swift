@@ -43,6 +43,7 @@ final class DirectEngine: Engine {
     let status = EngineStatus(leader: LocalStore.member, term: Term(2))
     /// Reads are measured with their round, as in a cluster.
     let decidesAlone = false
+    let lacksReadIndex = false
     let peerPrograms: [MemberID: PeerProgram?] = [:]
     let activePeers: [MemberID: MonotonicTime] = [:]
     let progress: [MemberID: LogIndex] = [:]

@@ -61,6 +61,8 @@ struct ReadBatches {
         readers.append(Reader(token: token, arrival: now, round: last.number + 1, subject: subject))
     }
 
+    var awaitsCommit: Bool { !answered.isEmpty }
+
     /// When a round is to begin beside those in flight. Nil if no reader waits for that.
     var due: Duration? {
         let isWanted =

@@ -85,6 +85,9 @@ package struct Replica: Sendable {
     /// When `pass` has to be called for a read round. Nil if it need not.
     package var readsDue: Duration? { node.status.leader == nil ? nil : reading.due }
 
+    /// Whether the leader has given this follower a read index that it has not committed yet.
+    package var lacksReadIndex: Bool { reading.awaitsCommit && node.status.role != .leader }
+
     /// Tells the time of a monotonic clock. Without it, one read round follows the other.
     package mutating func pass(to time: Duration, into effects: inout Effects) {
         self.time = time

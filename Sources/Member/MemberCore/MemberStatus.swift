@@ -46,6 +46,7 @@ package final class MemberStatus: Sendable {
     private let durable = Atomic<UInt64>(0)
     private let replayed = Atomic<UInt64>(0)
     private let applyPaused = Atomic(false)
+    private let readIndexLacking = Atomic(false)
     private let defragmenting = Atomic(false)
     private let lastSurvey = Mutex<VolumeSurvey?>(nil)
     private let lostDirectory = Atomic(false)
@@ -161,6 +162,12 @@ package final class MemberStatus: Sendable {
     var isApplyPaused: Bool {
         get { applyPaused.load(ordering: .relaxed) }
         set { applyPaused.store(newValue, ordering: .relaxed) }
+    }
+
+    /// `Replica.lacksReadIndex` at the last tick.
+    package internal(set) var lacksReadIndex: Bool {
+        get { readIndexLacking.load(ordering: .relaxed) }
+        set { readIndexLacking.store(newValue, ordering: .relaxed) }
     }
 
     /// Whether a linearizable read may be answered at once, without asking the other members.

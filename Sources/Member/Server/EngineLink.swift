@@ -51,6 +51,7 @@ final class EngineLink: Engine {
 
     var status: EngineStatus { memberStatus.engineStatus }
     var decidesAlone: Bool { memberStatus.allowsLocalReads }
+    var lacksReadIndex: Bool { memberStatus.lacksReadIndex }
     var backendSize: BackendSize { sizes.current }
     var progress: [MemberID: LogIndex] { memberStatus.progress }
 

@@ -6,6 +6,7 @@ package enum LongPath: CaseIterable, Sendable {
     case powerFailsAheadOfTheWAL
     case followerCommitsBeforeItsLeader
     case callIsSentOn
+    case readWaitsForItsRevision
     case snapshotIsSentWithItsParts
     case writesAreSlowed
     case entriesWaitForBacklog

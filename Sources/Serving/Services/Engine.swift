@@ -45,6 +45,9 @@ package protocol Engine: AnyObject, Sendable {
     /// Whether this member decides alone, so that `readIndex` is answered at once.
     var decidesAlone: Bool { get }
 
+    /// Whether the leader has answered a `readIndex`, and this follower waits for the entries up to it.
+    var lacksReadIndex: Bool { get }
+
     /// Runs a maintenance operation on a worker thread; `performed(id, result)` answers.
     func perform(_ id: UInt64, _ operation: MaintenanceOperation)
 

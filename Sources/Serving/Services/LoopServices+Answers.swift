@@ -66,7 +66,7 @@ extension LoopServices {
     package func readable(_ tokens: [UInt64]) {
         responder.refreshTerm()
         for token in tokens {
-            for read in requests.reads.answered(token) { perform(read) }
+            for read in requests.takeReads(answeredBy: token) { perform(read) }
         }
         responder.answering = AnswerTimes()
     }
@@ -105,11 +105,12 @@ extension LoopServices {
 
     /// Fails waiting reads because this member knows another leader than before, or none. Logins, and writes
     /// that wait for their admission, go on with the next leader: Go's client would not repeat them.
+    /// So do the reads that need no leader in etcd.
     func leaderChanged() {
-        let failing = requests.reads.remove { read in
+        let failing = requests.reads.remove { read, _ in
             switch read {
             case .authenticate, .admission: false
-            default: true
+            default: !read.mayBeStale
             }
         }
         responder.counters.failedReadIndexes += UInt64(failing.count)
@@ -144,7 +145,9 @@ extension LoopServices {
             responder.counters.proposalsFailed += 1
             requests.fail(waiter, requests.timeoutStatus())
         }
-        for read in requests.reads.removeExpired(now: now) { requests.fail(read, requests.timeoutStatus()) }
+        for read in requests.takeUnconfirmedReads() { perform(read, isConfirmed: false) }
+        responder.answering = AnswerTimes()
+        requests.expireReads()
         requests.retryReads()
         responder.clients.tick()
         kv.tick()
@@ -163,7 +166,7 @@ extension LoopServices {
     }
 
     /// Evaluates a read whose read point is reached, unless its call has ended.
-    private func perform(_ read: PendingRead, isAdmitted: Bool = false) {
+    private func perform(_ read: PendingRead, isAdmitted: Bool = false, isConfirmed: Bool = true) {
         if let (call, method) = read.call {
             call.releaseRequest()
             guard call.isOpen else { return }
@@ -179,6 +182,8 @@ extension LoopServices {
         case .range(let call, let query): kv.evaluate(call, query, since: responder.answering.ready)
         case .rangeStream(let call, let query): kv.startStreaming(call, query)
         case .txn(let call, let transaction): kv.evaluate(call, transaction)
+        case .maintenance(let call, let method, let operation):
+            maintenance.begin(operation, for: call, method, isCurrent: isConfirmed)
         case .memberList(let call): cluster.respondMemberList(call)
         case .authStatus(let call): auth.respondStatus(call)
         case .downgrade(let call, let request): maintenance.continueDowngrade(call, request)

@@ -273,9 +273,9 @@ package final class LoopServices: GRPCApplication {
         case .alarm: maintenance.alarm(call, bytes)
         case .status: maintenance.respondStatus(call)
         case .defragment: maintenance.perform(.defragment, for: call, method)
-        case .hash: maintenance.perform(.hash, for: call, method)
+        case .hash: maintenance.catchUp(.hash, for: call, method)
         case .hashKV: maintenance.hashKV(call, bytes)
-        case .snapshot: maintenance.snapshot(call)
+        case .snapshot: maintenance.catchUp(.snapshot, for: call, method)
         case .moveLeader: maintenance.moveLeader(call, bytes)
         case .downgrade: maintenance.downgrade(call, bytes)
         case .lock, .unlock, .campaign, .proclaim, .leader, .observe, .resign:

@@ -84,6 +84,7 @@ package struct ReplicaWorker: ~Copyable {
         isWriteOverdue = !effects.node.write.isEmpty
         replica.handle(.tick, into: &effects)
         if isHealing { status.publish(replica.stalemate) }
+        status.lacksReadIndex = replica.lacksReadIndex
         judgeHealth(at: now)
         let progress = isLeading ? replica.progress : []
         claims.tick(progress, first: replica.status.first)

@@ -64,7 +64,7 @@ struct CallChecker {
             let isCompacted = query.revision > 0 && query.revision < model.compacted
             return isCompacted ? nil : "is refused as compacted, at revision \(query.revision)"
         case .refused(.futureRevision):
-            // A serializable read may be behind.
+            // `RevisionChecker` judges a serializable read.
             let isFuture = query.revision > begun.revision || query.isSerializable
             return isFuture ? nil : "is refused as of the future, at revision \(query.revision)"
         case .range(let revision, let found):

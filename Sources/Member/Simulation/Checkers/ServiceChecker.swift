@@ -62,7 +62,8 @@ struct ServiceChecker {
     /// A serializable read needs nothing but the event loop and its records. Other calls may fail for want of
     /// a quorum, but an answer that has begun must be finished.
     func verdict(on answer: Answer, to call: Call) -> String? {
-        guard call.operation.isSerializable || call.isCutOff,
+        let isLocal = call.operation.isSerializable && !RevisionChecker.mayWait(call)
+        guard isLocal || call.isCutOff,
             let connection = call.connection, connection.isOpen,
             max(connection.slowUntil, connection.heldBackUntil, connection.member.disturbedUntil) < call.began
         else { return nil }
@@ -70,7 +71,7 @@ struct ServiceChecker {
         let forDisk = connection.member.running?.loop.records.slowReadTime(
             of: connection.peer, within: call.began..<cluster.now)
         let waitMax = 200_000 + 2 * cluster.scenario.tick + (forDisk ?? 0)
-        if call.isAlone, call.operation.isSerializable, waited > waitMax {
+        if call.isAlone, isLocal, waited > waitMax {
             return "reads, and waits \(waited / 1000) ms for other clients"
         }
         guard answer == .unknown || answer == .dropped else { return nil }

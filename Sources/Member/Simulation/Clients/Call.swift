@@ -1,4 +1,5 @@
 import HTTP
+import MVCC
 import Raft
 import Services
 import Store
@@ -24,8 +25,9 @@ final class Call: GRPCResponseHandler {
     /// Of a write: the calls with the same request, and the number of their proposals before this one.
     private var write: (calls: EqualCalls, earlier: Int)?
     private(set) var connection: ClientConnection?
-    /// The last entry that its member had applied when it was sent.
+    /// The last entry that its member had applied when it was sent, and the revision that it had.
     private(set) var appliedAtStart = LogIndex(0)
+    private(set) var revisionAtStart: Int64 = 0
     private var stream: GRPCClientCall?
     /// The request, and an acknowledgement.
     private var uncontrolledBytes = 0
@@ -60,6 +62,7 @@ final class Call: GRPCResponseHandler {
         guard let connection else { return cluster.queue.add(.callEnds(self), at: began + 200) }
         cluster.note("\(caller) to \(connection.member.place): \(operation)")
         appliedAtStart = connection.member.running?.published ?? appliedAtStart
+        revisionAtStart = connection.member.running?.keyspace.currentRevision ?? 0
         let request = operation.request
         if let kind = operation.entryKind {
             let calls = cluster.referee.sent(operation, as: kind, request)
@@ -121,11 +124,23 @@ final class Call: GRPCResponseHandler {
         if let verdict = judge(answer, cluster.referee) ?? cluster.service.verdict(on: answer, to: self) {
             cluster.referee.fail("\(caller) \(verdict), for \(operation)")
         }
-        if case .put(let put) = operation, case .put = answer {
+        if case .put(let put) = operation, case .put(let revision, _) = answer {
             cluster.tormentor.readAtDeposedLeaders(put.key, in: cluster)
+            readElsewhere(put.key, at: revision)
         }
         whenAnswered(answer)
         return true
+    }
+
+    /// Now and then asks a member that lacks a write for its revision, as Go's STM does.
+    private func readElsewhere(_ key: Int, at revision: Int64) {
+        guard revision.isMultiple(of: 8), cluster.phase == .wild, cluster.lasting == nil,
+            let member = cluster.members.first(where: {
+                $0.running?.keyspace.currentRevision ?? .max < revision
+            })
+        else { return }
+        let query = Operation.Query(span: .init(first: key), revision: revision, isSerializable: true)
+        Call(.range(query), by: "a reader", in: cluster).sendOnce(to: member, from: "10.5.0.3")
     }
 
     private func decodeAnswer() -> Answer? {
@@ -157,6 +172,7 @@ final class Call: GRPCResponseHandler {
         switch operation {
         case .range(let query):
             return referee.calls.verdict(on: answer, to: query, begunAt: horizon, model: referee.model)
+                ?? RevisionChecker.verdict(on: answer, to: self, answered: horizon.revision, in: cluster)
         case .transaction(let transaction) where transaction.isReadOnly:
             return referee.calls.verdict(on: answer, to: transaction, begunAt: horizon, model: referee.model)
         case .keepAlive(let lease):

@@ -94,6 +94,8 @@ final class Member {
     let clockOffset: UInt64
     /// By how many microseconds the time of day is ahead. Only the archive reads that.
     var timeError: Int64 = 0
+    /// The last pass of its event loop in which it knew that it had no majority.
+    var lastCutOff = Moment.start
 
     /// The time at which the clock begins after a reboot. It is far from 0, so that a wrong calculation is
     /// noticed.

@@ -71,6 +71,7 @@ final class SimulatedEngine: Engine {
     }
 
     var decidesAlone: Bool { member.allowsLocalReads }
+    var lacksReadIndex: Bool { member.lacksReadIndex }
     var progress: [MemberID: LogIndex] { member.progress }
     let activePeers: [MemberID: MonotonicTime] = [:]
     let peerPrograms: [MemberID: PeerProgram?] = [:]

@@ -82,6 +82,7 @@ final class SimulatedLoop {
         engine.now = now
         // What is asked for before the end of the pass needs no further one.
         isPassPlanned = true
+        if engine.status.unavailability == .cutOff { member.lastCutOff = cluster.now }
         records.advance()
         running.applyWorker.machine.isDatabaseCold = records.isCold
         for input in exchange(&inbox, with: []) { deliver(input) }

@@ -23,7 +23,7 @@ package final class CallLog: Sendable {
     }
 
     enum Kind: Int, CaseIterable {
-        case slowRequest, slowRead, readIndex, revoke, end, failure, failedRead
+        case slowRequest, slowRead, readIndex, revoke, end, failure, failedRead, staleBackup
     }
 
     let thresholds: Thresholds
@@ -62,6 +62,12 @@ package final class CallLog: Sendable {
                 "sent-request-id": .stringConvertible(token),
                 "retry-timeout": .stringConvertible(interval),
             ])
+    }
+
+    func reportStaleBackup(for call: GRPCCall, at revision: Int64) {
+        write(
+            .staleBackup, .warning, "no majority confirms this backup, so it may lack the newest writes",
+            ["remote": "\(call.peer)", "revision": .stringConvertible(revision)])
     }
 
     /// An expired lease was not revoked; it is tried again.

@@ -63,7 +63,7 @@ extension KVService {
             return responder.finish(call, .range, .notSupportedForLearner)
         }
         do { try query.validate() } catch { return responder.finish(call, .range, GRPCStatus(error)) }
-        if query.serializable {
+        if query.serializable, !requests.isAhead(query.revision) {
             evaluate(call, query, since: call.times.taken)
         } else if context.engine.decidesAlone {
             evaluateWithoutRound(call, query)
@@ -142,7 +142,7 @@ extension KVService {
             return responder.finish(call, .rangeStream, .streamSortUnsupported)
         }
         if query.isFiltered { return responder.finish(call, .rangeStream, .streamFiltersUnsupported) }
-        if query.serializable {
+        if query.serializable, !requests.isAhead(query.revision) {
             startStreaming(call, query)
         } else {
             requests.reads.gather(.rangeStream(call, query))

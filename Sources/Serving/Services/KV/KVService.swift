@@ -135,7 +135,8 @@ final class KVService {
         case .refused(let refusal): responder.finish(call, .txn, GRPCStatus(refusal))
         case .writes(let changes):
             write(call, .txn, .txn, bytes, .txn(call), listsPairs: checked.listsPairs, changes: changes)
-        case .reads(let transaction) where transaction.isSerializable:
+        case .reads(let transaction)
+        where transaction.isSerializable && !requests.isAhead(transaction.newestRevision):
             let room = requests.scheduler.limits.readAnswerBytes
             if call.admitsAnswer(bytes: room) { return evaluate(call, transaction) }
             requests.awaitRoom(for: call, .txn, bytes: room, holding: bytes.byteCount) { [self] in

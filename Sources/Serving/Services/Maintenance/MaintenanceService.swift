@@ -41,11 +41,29 @@ final class MaintenanceService {
         guard let request = try? HashKVRequest(serializedBytes: bytes.copied()) else {
             return responder.finish(call, .hashKV, .malformedRequest)
         }
-        perform(.hashKV(revision: request.revision), for: call, .hashKV)
+        let operation = MaintenanceOperation.hashKV(revision: request.revision)
+        if request.revision == 0 || requests.isAhead(request.revision) {
+            catchUp(operation, for: call, .hashKV)
+        } else {
+            perform(operation, for: call, .hashKV)
+        }
+    }
+
+    /// Begins an operation once this member has every write that was answered, or has found no majority.
+    func catchUp(_ operation: MaintenanceOperation, for call: GRPCCall, _ method: Method) {
+        if context.engine.decidesAlone {
+            begin(operation, for: call, method, isCurrent: true)
+        } else if requests.isKnownToBeCutOff {
+            begin(operation, for: call, method, isCurrent: false)
+        } else {
+            requests.reads.gather(.maintenance(call, method, operation))
+        }
     }
 
     /// Only one backup of a connection passes its unread streams, so that their memory has a bound.
-    func snapshot(_ call: GRPCCall) {
+    func begin(_ operation: MaintenanceOperation, for call: GRPCCall, _ method: Method, isCurrent: Bool) {
+        guard operation == .snapshot else { return perform(operation, for: call, method) }
+        if !isCurrent { context.log?.reportStaleBackup(for: call, at: context.keyspace.currentRevision) }
         requests.unread.add(backup: call)
         requests.reserveAnswer(
             for: call, .snapshot, bytes: SnapshotStream.workingBytes,

@@ -74,7 +74,7 @@ final class EngineRequests {
             reads.launch(
                 subject, token: token, term: term, now: context.clock(),
                 timeout: context.limits.requestTimeout)
-            askReadIndex(token, of: subject)
+            context.engine.readIndex(token, of: subject)
         }
     }
 
@@ -83,15 +83,17 @@ final class EngineRequests {
         for (token, subject) in reads.retry(now: now) {
             responder.counters.slowReadIndexes += 1
             context.log?.reportRetry(token, after: reads.retryInterval)
-            askReadIndex(token, of: subject)
+            context.engine.readIndex(token, of: subject)
         }
     }
 
+    /// The reads that may go on now that this member has applied the read point of `token`.
+    ///
     /// A member that was added as a voter answers no linearizable read before it is one. An operator who sees
     /// it healthy, or reads a key through it, goes on to the next member: were that one stopped now, the
-    /// quorum would be lost. Its rounds wait like those without an answer.
-    private func askReadIndex(_ token: UInt64, of subject: ReadSubject) {
-        if context.membership.localRole != .comingVoter { context.engine.readIndex(token, of: subject) }
+    /// quorum would be lost. Those reads wait as if they had no answer.
+    func takeReads(answeredBy token: UInt64) -> [PendingRead] {
+        context.membership.localRole == .comingVoter ? reads.answeredInPart(token) : reads.answered(token)
     }
 
     func askLeader(_ request: LeaderQuery, _ waiter: LeaderWaiter) {

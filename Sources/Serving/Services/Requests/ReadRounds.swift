@@ -11,6 +11,8 @@ enum PendingRead {
     case range(GRPCCall, RangeQuery)
     case rangeStream(GRPCCall, RangeQuery)
     case txn(GRPCCall, ReadOnlyTransaction)
+    /// A backup or a hash.
+    case maintenance(GRPCCall, Method, MaintenanceOperation)
     case memberList(GRPCCall)
     case authStatus(GRPCCall)
     case downgrade(GRPCCall, DowngradeRequest)
@@ -25,6 +27,16 @@ enum PendingRead {
     case step(any QueueStep)
 
     var subject: ReadSubject { if case .renewals = self { .leases } else { .keys } }
+
+    /// Whether it is answered from this member's own state if no majority confirms a ReadIndex.
+    var mayBeStale: Bool {
+        switch self {
+        case .range(_, let query), .rangeStream(_, let query): query.serializable
+        case .txn(_, let transaction): transaction.isSerializable
+        case .maintenance: true
+        default: false
+        }
+    }
 
     /// The bytes of its request, if its answer lists pairs.
     var listingBytes: Int? {
@@ -51,6 +63,7 @@ enum PendingRead {
         case .range(let call, _): (call, .range)
         case .rangeStream(let call, _): (call, .rangeStream)
         case .txn(let call, _): (call, .txn)
+        case .maintenance(let call, let method, _): (call, method)
         case .memberList(let call): (call, .memberList)
         case .authStatus(let call): (call, .authStatus)
         case .downgrade(let call, _): (call, .downgrade)
@@ -132,6 +145,12 @@ struct ReadRounds {
         return round.reads
     }
 
+    /// Takes those reads out of an answered round that `mayBeStale`. The others wait for a later answer.
+    mutating func answeredInPart(_ token: UInt64) -> [PendingRead] {
+        defer { rounds[token]?.reads.removeAll(where: \.mayBeStale) }
+        return rounds[token]?.reads.filter(\.mayBeStale) ?? []
+    }
+
     /// Takes out every read whose round is past its deadline.
     mutating func removeExpired(now: MonotonicTime) -> [PendingRead] {
         tokens { $0.deadline <= now }.flatMap { rounds.removeValue(forKey: $0)?.reads ?? [] }
@@ -149,11 +168,12 @@ struct ReadRounds {
         rounds.isEmpty ? [] : rounds.compactMap { isWanted($1) ? $0 : nil }.sorted()
     }
 
-    /// Takes out some of the reads whose rounds were asked for.
-    mutating func remove(where isMeant: (PendingRead) -> Bool) -> [PendingRead] {
-        rounds.keys.sorted().flatMap { token in
-            defer { rounds[token]?.reads.removeAll(where: isMeant) }
-            return rounds[token]?.reads.filter(isMeant) ?? []
+    /// Takes out some of the reads whose rounds were asked for. `isMeant` is also told when that was.
+    mutating func remove(where isMeant: (PendingRead, _ asked: MonotonicTime) -> Bool) -> [PendingRead] {
+        tokens { round in round.reads.contains { isMeant($0, round.asked) } }.flatMap { token in
+            guard let round = rounds[token] else { return [PendingRead]() }
+            rounds[token]?.reads = round.reads.filter { !isMeant($0, round.asked) }
+            return round.reads.filter { isMeant($0, round.asked) }
         }
     }
 

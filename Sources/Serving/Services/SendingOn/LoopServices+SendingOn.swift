@@ -72,7 +72,7 @@ extension LoopServices {
 
     private func sendReadsOn(_ detour: Detour, isDiskStalled: Bool) {
         let now = requests.now
-        let reads = requests.reads.remove { read in
+        let reads = requests.reads.remove { read, _ in
             guard let (call, method) = read.call, call.movesOn, method.mayBeSentOn else { return false }
             return detour.wouldTimeOut(call) && detour.hasWaited(call, at: now)
         }

@@ -6,8 +6,9 @@ package struct ReadOnlyTransaction: Sendable {
     /// The TxnRequest.
     package let request: [UInt8]
     package let isSerializable: Bool
-    /// The lowest revision that a Range of either branch names.
+    /// The lowest and the highest revision that a Range of either branch names.
     let oldestRevision: Int64
+    package let newestRevision: Int64
     /// Set for one with so many fields that an event loop must not decode it.
     private let longText: String?
 
@@ -16,7 +17,7 @@ package struct ReadOnlyTransaction: Sendable {
         self.request = request
         longText = isLong ? RequestText.text(ofReading: transaction) : nil
         isSerializable = transaction.isSerializable
-        oldestRevision = transaction.oldestRevision
+        (oldestRevision, newestRevision) = transaction.revisions(widening: (.max, 0))
     }
 
     package var isLong: Bool { longText != nil }
@@ -48,14 +49,17 @@ extension Transaction {
         return success.allSatisfy(changesNothing) && failure.allSatisfy(changesNothing)
     }
 
-    fileprivate var oldestRevision: Int64 {
-        func older(_ oldest: Int64, _ operation: Operation) -> Int64 {
+    fileprivate typealias Revisions = (oldest: Int64, newest: Int64)
+
+    fileprivate func revisions(widening known: Revisions) -> Revisions {
+        func widen(_ known: Revisions, _ operation: Operation) -> Revisions {
             switch operation {
-            case .range(let query) where query.revision > 0: min(oldest, query.revision)
-            case .transaction(let nested): min(oldest, nested.oldestRevision)
-            default: oldest
+            case .range(let query) where query.revision > 0:
+                (min(known.oldest, query.revision), max(known.newest, query.revision))
+            case .transaction(let nested): nested.revisions(widening: known)
+            default: known
             }
         }
-        return failure.reduce(success.reduce(.max, older), older)
+        return failure.reduce(success.reduce(known, widen), widen)
     }
 }

@@ -23,6 +23,7 @@ final class LocalEngine: Engine {
         var progress: [MemberID: LogIndex] = [:]
         var status = EngineStatus()
         var decidesAlone = false
+        var lacksReadIndex = false
         var size = BackendSize(total: 65_536, inUse: 16_384)
     }
 
@@ -63,6 +64,7 @@ final class LocalEngine: Engine {
 
     var status: EngineStatus { state.withLock { $0.status } }
     var decidesAlone: Bool { state.withLock { $0.decidesAlone } }
+    var lacksReadIndex: Bool { state.withLock { $0.lacksReadIndex } }
     let peerPrograms: [MemberID: PeerProgram?] = [:]
     var activePeers: [MemberID: MonotonicTime] { state.withLock { $0.active } }
     var progress: [MemberID: LogIndex] { state.withLock { $0.progress } }
