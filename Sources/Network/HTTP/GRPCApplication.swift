@@ -7,6 +7,9 @@ package protocol GRPCApplication: AnyObject {
     /// Called when the answer of a call was written to the connection, or can no longer be written. It is
     /// called only if the call has `tellsSent`, or if this took longer than `HTTPLimits.slowAnswerTime`.
     func sent(_ call: GRPCCall)
+    /// While this is false, a connection of HTTP/2 gets no SETTINGS before its first request. Clients of gRPC
+    /// wait for them, and use their other endpoints meanwhile. Clients of pages do not wait, and are served.
+    var takesNewClients: Bool { get }
     /// Counts what each client costs, and has the memory for their requests. Without it nobody is held back.
     var clients: ClientLedger? { get }
     /// Has another thread do `work` for a call, and then calls `then` on this one, unless the call has ended.
@@ -19,6 +22,7 @@ package protocol GRPCApplication: AnyObject {
 
 extension GRPCApplication {
     package func sent(_ call: GRPCCall) {}
+    package var takesNewClients: Bool { true }
     package var clients: ClientLedger? { nil }
     package func offload<Value: Sendable>(
         for call: GRPCCall, holding bytes: Int, refused: ((GRPCStatus) -> Void)?,

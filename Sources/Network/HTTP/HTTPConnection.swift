@@ -4,7 +4,8 @@ import Net
 /// protocol.
 ///
 /// States: sniffing ──HTTP/2 preface──▶ http2; sniffing ──anything else──▶ http1; all ──▶ closed. The first
-/// bytes decide: "PRI " begins the preface of HTTP/2 and no request of HTTP/1.1 (RFC 9113 section 3.4).
+/// bytes decide: "PRI " begins the preface of HTTP/2 and no request of HTTP/1.1 (RFC 9113 section 3.4). A
+/// connection of HTTP/2 stays in the first state while it waits for `GRPCApplication.takesNewClients`.
 final class HTTPConnection: ByteMachine, SessionHost {
     private enum Speaking {
         case sniffing([UInt8])
@@ -17,6 +18,10 @@ final class HTTPConnection: ByteMachine, SessionHost {
     private static let handshakeRecord: UInt8 = 22
     /// Smaller reads of HTTP/1.1 are charged only with their calls, so that a probe is no client.
     private static let uncountedBytesMax = 4096
+    /// No client sends so much before its first request. One that does is not kept waiting.
+    private static let greetingBytesMax = 1024
+    /// How often a connection that waits asks the application again.
+    private static let waitInterval: Duration = .milliseconds(100)
 
     private let server: HTTPServer
     private let connection: Connection
@@ -90,11 +95,25 @@ final class HTTPConnection: ByteMachine, SessionHost {
         } else {
             isHTTP2 = false
         }
+        if isHTTP2, server.grpc?.takesNewClients == false, Self.isMereGreeting(start) {
+            speaking = .sniffing(start)
+            return wake(at: now + Self.waitInterval)
+        }
         guard choose(isHTTP2: isHTTP2) else {
             endReason = .refused
             return connection.close()
         }
         unsafe start.withUnsafeBytes { unsafe received($0) }
+    }
+
+    /// Whether the first bytes of an HTTP/2 connection have no frame of HEADERS (RFC 9113 section 4.1).
+    private static func isMereGreeting(_ bytes: [UInt8]) -> Bool {
+        var frame = HTTP2ServerSession.prefaceBytes.count
+        while frame + 3 < bytes.count {
+            if bytes[frame + 3] == 1 { return false }
+            frame += 9 + bytes[frame..<frame + 3].reduce(0) { $0 << 8 | Int($1) }
+        }
+        return bytes.count <= greetingBytesMax
     }
 
     /// Creates the session. Returns false if this server has no application for the protocol.
@@ -244,6 +263,10 @@ final class HTTPConnection: ByteMachine, SessionHost {
     private func tick() {
         wakeUp.fired()
         switch speaking {
+        case .sniffing(let earlier) where now < handshakeDeadline:
+            wake(at: handshakeDeadline)
+            unsafe sniff(earlier, UnsafeRawBufferPointer(start: nil, count: 0))
+            requestFlush()
         case .sniffing:
             endReason = .idle
             connection.close()

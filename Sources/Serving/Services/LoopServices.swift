@@ -105,6 +105,9 @@ package final class LoopServices: GRPCApplication {
 
     // Calls.
 
+    var isHealing: Bool { context.isHealing?() == true }
+    package var takesNewClients: Bool { !isHealing }
+
     package func opened(_ call: GRPCCall) {
         guard let method = call.route.flatMap(Method.init(rawValue:)) else {
             return call.finish(call.unknownMethodStatus)
@@ -120,7 +123,9 @@ package final class LoopServices: GRPCApplication {
             return responder.finish(call, method, .invalidClientVersion)
         }
         if isStopping { return responder.finish(call, method, .serverStopped) }
-        if context.isHealing?() == true { return responder.finish(call, method, .healing) }
+        if isHealing, !(call.isInner && method.mayBeSentOn) {
+            return responder.finish(call, method, call.movesOn ? .sentOn : .healing)
+        }
         // The operator needs these calls to save its data and to replace it.
         if let refusal, method.service != .cluster, method.service != .maintenance, method != .authenticate {
             return responder.finish(call, method, refusal)

@@ -79,7 +79,7 @@ package struct ServicesContext: Sendable {
     package var trace: (@Sendable (EndedCallReport) -> Void)?
     /// --audit-log.
     package var audit: AuditTrail?
-    /// While it returns true, every call is refused. Nil unless the member has started damaged.
+    /// While it returns true, no call is served. Nil unless the member has started damaged.
     package var isHealing: (@Sendable () -> Bool)?
     /// While it returns a status, only the calls of an operator are served.
     package var refusal: @Sendable () -> GRPCStatus? = { nil }

@@ -1,6 +1,7 @@
 """One of three members has a slow or hung disk, or is cut from its peers, and etcd's Go client does not notice."""
 
 import collections
+import concurrent.futures
 import contextlib
 import json
 import math
@@ -12,11 +13,13 @@ import urllib.request
 import pytest
 
 from framework.clients.go_clients import build
-from framework.clients.rpc import message
-from framework.clients.steady import steady_clients
+from framework.clients.rpc import Client, message
+from framework.clients.steady import steady_client, steady_clients
 from framework.commands.doctor import findings
+from framework.faults.advice import cut_log
 from framework.faults.damage import flush
 from framework.faults.hanging_disks import HangingCluster, shim
+from framework.faults.lost_state import QUICK, crash, fill
 from framework.faults.relays import run
 from framework.host.cloud_volumes import cloud_volume, delayed
 from framework.host.page_cache import database, major_faults, unmap_database
@@ -31,9 +34,6 @@ __all__ = ["shim"]
 NOTICE_SECONDS = 3
 SLOW_SYNC_SECONDS = 0.6
 CHEAP_PASSWORDS = "--bcrypt-cost=4"
-# The client draws an endpoint for each attempt, and each refusal takes half of the time that is left. With 5 s, about
-# one call in 500 draws the sick member until its time is over.
-PATIENT = "-deadline=20s"
 
 
 class SecureHangingCluster(SecureCluster, HangingCluster):
@@ -195,7 +195,7 @@ def test_writes_do_not_wait_for_the_slow_disk_of_their_member(program, shim, rol
 def test_at_the_bound_of_its_memory_a_hung_member_sends_its_clients_on_and_recovers(program, shim):
     with HangingCluster(shim) as cluster:
         leader, sick = cluster.leader(), cluster.followers()[0]
-        with steady_clients(program, cluster, sick, PATIENT) as clients:
+        with steady_clients(program, cluster, sick) as clients:
             with cluster.delayed(sick, math.inf):
                 revision = write_mebibytes(leader, 192)
                 memory = sick.memory()[0]
@@ -217,7 +217,7 @@ def test_a_follower_that_is_cut_off_sends_calls_and_renewals_on(program, is_secu
     with SecureNamespaceCluster(tmp_path, CHEAP_PASSWORDS) if is_secure else NamespaceCluster() as cluster:
         flags = [enable_users(cluster)] if is_secure else []
         sick = cluster.followers()[0]
-        with steady_clients(program, cluster, sick, PATIENT, *flags) as clients:
+        with steady_clients(program, cluster, sick, *flags) as clients:
             cluster.cut_from_peers(sick)
             time.sleep(NOTICE_SECONDS)
             assert_served(clients.of_all, clients.of_sound, since=time.time(), is_watch_stalled=True)
@@ -235,7 +235,7 @@ def test_a_follower_that_is_cut_off_sends_calls_and_renewals_on(program, is_secu
 def test_calls_wait_little_at_a_follower_that_has_been_cut_off_for_long(program):
     with NamespaceCluster() as cluster:
         sick = cluster.followers()[0]
-        with steady_clients(program, cluster, sick, PATIENT) as clients:
+        with steady_clients(program, cluster, sick) as clients:
             cluster.cut_from_peers(sick)
             cut = time.time()
             time.sleep(15)
@@ -246,10 +246,50 @@ def test_calls_wait_little_at_a_follower_that_has_been_cut_off_for_long(program)
 
 @in_own_network
 @pytest.mark.slow
+@pytest.mark.timed
+def test_none_of_thousands_of_calls_draws_the_cut_off_follower_until_its_deadline(program):
+    with NamespaceCluster() as cluster:
+        sick = cluster.followers()[0]
+        with steady_client(program, [cluster.leader(), *cluster.followers()], "-rate=500") as client:
+            cluster.cut_from_peers(sick)
+            cut = time.time()
+            time.sleep(6)
+            calls = client.calls(cut + 1.8, cut + 6)
+            assert not errors(calls) and len(calls) > 2000
+
+
+@pytest.mark.timed
+def test_no_client_with_other_endpoints_notices_a_member_that_heals(program):
+    with Cluster(*QUICK, size=5) as cluster, concurrent.futures.ThreadPoolExecutor() as pool:
+        healer, absent = cluster.followers()[:2]
+        fill(cluster)
+        crash(healer)
+        absent.stop()
+        cut_log(healer)
+        # It cannot be whole before every voter has answered.
+        healer.start(wait=False).logged("the member is healing")
+        eventually(lambda: "etcd_server_is_healing 1" in healer.get("/metrics")[1])
+        members = [cluster.leader(among=set(cluster.running) - {healer}), healer]
+        # Unlike Go's client, this one repeats no call.
+        balanced = Client("ipv4:" + ",".join(each.endpoint for each in members), ("grpc.lb_policy_name", "round_robin"))
+        with steady_client(program, members, "-rate=100") as client:
+            began = time.time()
+            for _ in range(20):
+                balanced.kv("Put", message("PutRequest")(key=b"k"))
+            assert_served(client, since=began)
+        in_json = pool.submit(urllib.request.urlopen, f"{healer.client_url}/v3/kv/put", b'{"key": "aw=="}', 30)
+        alone = pool.submit(healer.client().kv, "Put", message("PutRequest")(key=b"k"))
+        assert not concurrent.futures.wait([in_json, alone], timeout=0.3).done
+        absent.start(wait=False)
+        assert in_json.result().status == 200 and alone.result().header.revision
+
+
+@in_own_network
+@pytest.mark.slow
 def test_a_client_with_nowhere_else_to_go_is_served_when_the_cut_ends(program):
     with NamespaceCluster() as cluster:
         sick = cluster.followers()[0]
-        with steady_clients(program, cluster, sick, PATIENT) as clients:
+        with steady_clients(program, cluster, sick) as clients:
             cluster.cut_from_peers(sick)
             time.sleep(NOTICE_SECONDS)
             began = time.time()

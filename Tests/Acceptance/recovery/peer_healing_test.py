@@ -2,6 +2,7 @@
 
 import os
 import shutil
+import urllib.request
 
 import grpc
 import pytest
@@ -32,8 +33,11 @@ def test_a_member_that_heals_refuses_clients_and_elects_nobody_however_often_it_
         assert "has lost data" in revert(victim, "3.5")[2]
         victim.start(wait=False).logged(f"an answer of member {ids[holder.name]}")
         with pytest.raises(grpc.RpcError) as refusal:
-            victim.client().kv("Range", EVERYTHING)
-        assert refusal.value.code() == grpc.StatusCode.UNAVAILABLE and "is healing" in refusal.value.details()
+            victim.client().kv("Range", EVERYTHING, timeout=1)
+        assert refusal.value.code() == grpc.StatusCode.DEADLINE_EXCEEDED
+        with pytest.raises(urllib.error.HTTPError) as page:
+            urllib.request.urlopen(f"{victim.client_url}/v3/maintenance/status", b"{}", 5)
+        assert page.value.code == 503 and b"is healing" in page.value.read()
         assert "etcd_server_is_healing 1" in victim.get("/metrics")[1]
         assert [victim.get(page)[0] for page in ("/health", "/readyz", "/livez")] == [503, 503, 200]
         eventually(lambda: "is healing" in str(findings(victim.endpoint, "--command-timeout=1s")))

@@ -88,6 +88,19 @@ import Testing
         #expect(attempts < 100)
     }
 
+    @Test func `a request has a dozen attempts in five seconds, and fourteen last until its deadline`() throws
+    {
+        become(.cutOff)
+        var (left, waits) = (50, [Int]())
+        while left > 1 {
+            let write = try call(.put, put, Self.goClient + [("grpc-timeout", "\(left * 100)m")])
+            waits.append(tenthsUntilEnd(of: write))
+            #expect(isSentOn(write))
+            left -= waits[waits.count - 1]
+        }
+        #expect(waits == [25, 13, 6, 0, 1, 0, 1, 0, 1, 0, 1, 0, 1])
+    }
+
     @Test func `an equal request with a deadline of its own is no repetition`() throws {
         become(.cutOff)
         for _ in 0..<3 {

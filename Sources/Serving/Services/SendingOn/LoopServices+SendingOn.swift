@@ -11,11 +11,14 @@ import Wire
 /// Invariants:
 /// 1. A call that may enter the log is never sent on, because its client would make it a second time.
 /// 2. No watch is sent on. It could not resume if the others have compacted meanwhile.
+///
+/// A member that heals serves nobody. Clients of gRPC get no connection (`takesNewClients`), and calls of
+/// the JSON gateway wait here, because some of their clients change their endpoint only after a timeout.
 extension LoopServices {
     /// Has to be called at each tick.
     func followAvailability() {
         let (status, now) = (context.engine.status, requests.now)
-        guard status.unavailability != nil else {
+        guard status.unavailability != nil || isHealing else {
             for held in detour.take()?.held ?? [] { resume(held) }
             return
         }
@@ -24,7 +27,10 @@ extension LoopServices {
         let waiting = exchange(&present.held, with: []).filter(\.call.isOpen)
         detour = present
         for held in waiting {
-            if !present.wouldTimeOut(held.call) {
+            if isHealing {
+                let isOverdue = now - held.call.began >= context.limits.requestTimeout
+                if isOverdue { refuse(held, .healing) } else { detour?.held.append(held) }
+            } else if !held.call.movesOn || !present.wouldTimeOut(held.call) {
                 resume(held)
             } else if present.hasWaited(held.call, at: now) {
                 refuse(held, .sentOn)
@@ -38,14 +44,19 @@ extension LoopServices {
         }
     }
 
-    /// Returns whether it keeps a call whose request has just arrived during a detour. A Range is not kept,
-    /// because it can be sent on while it waits for its ReadIndex.
+    /// Returns whether it keeps or ends a call whose request has just arrived during a detour. A Range is not
+    /// kept, because it can be sent on while it waits for its ReadIndex.
     func holdsInDetour(_ call: GRPCCall, _ method: Method, _ request: borrowing RawSpan) -> Bool {
-        guard method.mayBeSentOn, call.movesOn, detour?.wouldTimeOut(call) == true,
-            !isSerializable(method, request)
-        else { return false }
-        detour?.note(call, request)
-        if method == .range { return false }
+        if !isHealing {
+            guard method.mayBeSentOn, call.movesOn, detour?.wouldTimeOut(call) == true else { return false }
+            let isUrgent = detour?.note(call, request) == true
+            if isSerializable(method, request) { return false }
+            if isUrgent {
+                responder.finish(call, method, .sentOn)
+                return true
+            }
+            if method == .range { return false }
+        }
         call.requestMemory = call.reserveRequest(bytes: request.byteCount)
         detour?.held.append(Detour.Held(call: call, method: method, request: request.copied()))
         return true
@@ -84,6 +95,7 @@ extension LoopServices {
 
     /// A long Txn is not decoded on this thread, and counts as one that needs the cluster.
     private func isSerializable(_ method: Method, _ request: borrowing RawSpan) -> Bool {
+        if method == .range { return (try? RangeQuery(decoding: request))?.serializable == true }
         guard method == .txn,
             !RequestSchema.transaction.hasManyFields(
                 request, beyond: context.limits.serving.requestFieldsMax),
