@@ -289,7 +289,7 @@ def test_no_client_with_other_endpoints_notices_a_member_that_heals(program):
 def test_a_client_with_nowhere_else_to_go_is_served_when_the_cut_ends(program):
     with NamespaceCluster() as cluster:
         sick = cluster.followers()[0]
-        with steady_clients(program, cluster, sick) as clients:
+        with steady_clients(program, cluster, sick, "-deadline=20s") as clients:
             cluster.cut_from_peers(sick)
             time.sleep(NOTICE_SECONDS)
             began = time.time()
