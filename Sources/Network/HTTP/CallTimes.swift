@@ -11,8 +11,6 @@ package struct CallTimes {
     /// When the application began to handle the request.
     package var taken = MonotonicTime(nanoseconds: 0)
     package var waiting = Waiting.none
-    /// Whether it is a repeated request whose deadline is near.
-    package var isLastChance = false
     /// When the wait was over.
     package var ready = MonotonicTime(nanoseconds: 0)
     /// When the entry of a write was applied.

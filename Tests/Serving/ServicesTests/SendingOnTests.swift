@@ -88,7 +88,7 @@ import Testing
         #expect(attempts < 100)
     }
 
-    @Test func `a request has a dozen attempts in five seconds, and fourteen last until its deadline`() throws
+    @Test func `a request has a dozen attempts in five seconds`() throws
     {
         become(.cutOff)
         var (left, waits) = (50, [Int]())
@@ -98,7 +98,7 @@ import Testing
             #expect(isSentOn(write))
             left -= waits[waits.count - 1]
         }
-        #expect(waits == [25, 13, 6, 0, 1, 0, 1, 0, 1, 0, 1, 0, 1])
+        #expect(waits == [25, 13, 2] + Array(repeating: 1, count: 9))
     }
 
     @Test func `an equal request with a deadline of its own is no repetition`() throws {

@@ -17,8 +17,8 @@ struct Detour {
 
     /// etcd's Go client makes so many attempts by default (client/v3/options.go).
     private static let attempts = 100
-    /// So many attempts wait for half of their time, however little that is.
-    private static let patientAttempts = 3
+    /// Ten ticks, and so ten attempts. See `isNearDeadline`.
+    private static let lastAttemptsTime = Duration.seconds(1)
     /// Then all are forgotten, and the next attempt of each counts as its first.
     private static let requestsMax = 16_384
 
@@ -29,8 +29,8 @@ struct Detour {
     private var expectedWait = 0.0
     /// Since when no call at all could be answered in its time. Nil while one could.
     private var outageBegan: MonotonicTime?
-    /// The first attempt of each request and the number of them, by its hash. See `note`.
-    private var repetitions: [Int: (first: Duration, count: Int)] = [:]
+    /// The first attempt of each request, by its hash. See `note`.
+    private var firstAttempts: [Int: Duration] = [:]
 
     init(requestTimeout: Duration) { self.requestTimeout = requestTimeout }
 
@@ -46,32 +46,33 @@ struct Detour {
 
     /// Finds out for how long a client has repeated this request. An attempt shows that by the time which it
     /// has left, so that an equal request with a deadline of its own is not taken for a repetition.
-    ///
-    /// Returns whether to refuse it at once. Go's client draws an endpoint for each attempt, and waits that
-    /// halve its time would leave it five or six draws, which all hit this member in one call of 500. So
-    /// every second attempt just before the deadline does not wait. The others do, so that the attempts last.
-    mutating func note(_ call: GRPCCall, _ request: borrowing RawSpan) -> Bool {
+    mutating func note(_ call: GRPCCall, _ request: borrowing RawSpan) {
         var hasher = Hasher()
         hasher.combine(call.deadline == nil)
         // The hasher keeps no pointer.
         unsafe request.withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
         let (key, clock) = (hasher.finalize(), call.began - (call.deadline ?? MonotonicTime(nanoseconds: 0)))
-        if repetitions.count >= Self.requestsMax { repetitions.removeAll() }
-        let known = repetitions[key] ?? (clock, 0)
-        let (first, count) = (min(known.first, clock), known.count + 1)
-        (repetitions[key], call.times.tried) = ((first, count), clock - first)
-        call.times.isLastChance = count > Self.patientAttempts && time(of: call) <= requestTimeout / 10
-        return call.times.isLastChance && count.isMultiple(of: 2)
+        if firstAttempts.count >= Self.requestsMax { firstAttempts.removeAll() }
+        let first = min(firstAttempts[key] ?? clock, clock)
+        (firstAttempts[key], call.times.tried) = (first, clock - first)
     }
 
     /// Whether a call has waited long enough to be refused. In an outage that is older than the request
     /// timeout a short wait will do, because another member may serve. If the request keeps coming back, none
     /// does. etcd would keep that client waiting until its deadline, so its attempts have to last as long.
     func hasWaited(_ call: GRPCCall, at now: MonotonicTime) -> Bool {
-        if call.times.isLastChance { return true }
+        if isNearDeadline(call, at: now) { return true }
         let waited = now - call.began
         let shortWait = max(requestTimeout / Self.attempts, call.times.tried / 4)
         return waited >= time(of: call) / 2 || outage(at: now) >= requestTimeout && waited >= shortWait
+    }
+
+    /// Whether a request is in the last fifth of its time, in which an attempt waits only for the next tick.
+    /// Go's client draws an endpoint for each attempt. Waits that halve its time would leave it five or six
+    /// draws, which all hit this member in one call of 500.
+    private func isNearDeadline(_ call: GRPCCall, at now: MonotonicTime) -> Bool {
+        guard let deadline = call.deadline else { return false }
+        return deadline - now <= min(Self.lastAttemptsTime, (call.times.tried + (deadline - call.began)) / 5)
     }
 
     /// The time after which etcd, or the client, would give the call up.

@@ -44,17 +44,14 @@ extension LoopServices {
         }
     }
 
-    /// Returns whether it keeps or ends a call whose request has just arrived during a detour. A Range is not
-    /// kept, because it can be sent on while it waits for its ReadIndex.
+    /// Returns whether it keeps a call whose request has just arrived during a detour. A Range is not kept,
+    /// because it can be sent on while it waits for its ReadIndex.
     func holdsInDetour(_ call: GRPCCall, _ method: Method, _ request: borrowing RawSpan) -> Bool {
         if !isHealing {
-            guard method.mayBeSentOn, call.movesOn, detour?.wouldTimeOut(call) == true else { return false }
-            let isUrgent = detour?.note(call, request) == true
-            if isSerializable(method, request) { return false }
-            if isUrgent {
-                responder.finish(call, method, .sentOn)
-                return true
-            }
+            guard method.mayBeSentOn, call.movesOn, detour?.wouldTimeOut(call) == true,
+                !isSerializable(method, request)
+            else { return false }
+            detour?.note(call, request)
             if method == .range { return false }
         }
         call.requestMemory = call.reserveRequest(bytes: request.byteCount)
@@ -95,7 +92,6 @@ extension LoopServices {
 
     /// A long Txn is not decoded on this thread, and counts as one that needs the cluster.
     private func isSerializable(_ method: Method, _ request: borrowing RawSpan) -> Bool {
-        if method == .range { return (try? RangeQuery(decoding: request))?.serializable == true }
         guard method == .txn,
             !RequestSchema.transaction.hasManyFields(
                 request, beyond: context.limits.serving.requestFieldsMax),
