@@ -5,6 +5,7 @@ Read it in this order:
     story       what a story consists of; drawing makes one from a seed, and kept has those with names
     side        plays it on one cluster, with clusters, clients and incidents
     outcome     what that has come to
-    judging     the differences between two outcomes
-    playing     both sides at once, and again if they differ
+    faults      the deaths, hangs and wrong responses in our outcome, which fail at first sight
+    judging     the differences in timing between two outcomes
+    playing     both sides at once, and again if their timing differs
 """

@@ -10,7 +10,7 @@ from framework.clients.steady import Record, records_in
 from framework.members.balancers import haproxy, nginx
 from framework.members.clusters import Cluster, Member
 from framework.members.proxies import Proxy
-from framework.members.servers import eventually
+from framework.members.servers import REAL, eventually
 from framework.security.certificates import flags, make
 from twins.clusters import LOGIN
 from twins.story import Client
@@ -38,6 +38,8 @@ def way_of(client: Client, cluster: Cluster, folder: pathlib.Path) -> Iterator[l
         case "grpc-proxy":
             with Proxy(urls, *(flags(cluster.authority, pair) if pair else ()), binary=cluster.binary) as proxy:
                 yield [f"--endpoints={proxy.address}"]
+                (folder / "proxy.log").write_text(log := "".join(proxy.log.copy()))
+                assert cluster.binary == REAL or proxy.process.poll() is None, f"the proxy has ended:\n{log[-600:]}"
 
 
 def grpc_pass(folder: pathlib.Path, members: list[Member], pair: tuple) -> contextlib.AbstractContextManager[str]:

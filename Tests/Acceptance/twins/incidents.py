@@ -35,7 +35,7 @@ class Incidents:
         self.settled = time.time() + SETTLING_SECONDS
         self.ids = {member: f"{member.status().header.member_id:x}" for member in cluster.members}
         # The members that were found to have ended by themselves, with the ends of their logs.
-        self.deaths: dict[str, str] = {}
+        self.deaths: dict[int, str] = {}
 
     @contextlib.contextmanager
     def happening(self, began: float) -> Iterator[None]:
@@ -55,12 +55,11 @@ class Incidents:
             yield
         for future in planned:
             future.result()
-        for member in self.cluster.members:
-            self.note_death(member)
 
-    def note_death(self, member: Member) -> None:
-        if not member.is_running:
-            self.deaths[member.name] = f"status {member.process.returncode} after {member.log_text()[-400:]!r}"
+    def note_death(self, member: Member, expected: tuple[int, ...] = ()) -> None:
+        if not member.is_running and member.process.returncode not in expected:
+            detail = f"status {member.process.returncode} after {member.log_text()[-600:]!r}"
+            self.deaths.setdefault(self.cluster.members.index(member) + 1, detail)
 
     def operate(self, member: Member, *words: str) -> bool:
         """Returns whether a command of etcdctl at that member has succeeded."""
@@ -97,6 +96,7 @@ class Incidents:
             member.stop(how, GRACE_SECONDS)
         except subprocess.TimeoutExpired:
             member.kill()
+        self.note_death(member, expected=(0, -signal.SIGTERM, -signal.SIGKILL))
         back = time.time() + seconds
         yield
         sleep_until(back)

@@ -13,16 +13,16 @@ from collections.abc import Iterator
 
 from framework.clients.steady import Record
 from twins.outcome import Outcome
-from twins.responses import strange_responses
-from twins.story import Client, Story
+from twins.story import CALLS, Client, Story
 
-CALLS = ("write", "heavy-write", "read", "renew-once", "lock", "backup")
 # A call that takes so long has waited. Half of it is enough for etcd's, so that two calls near the limit are equal.
 WAIT_SECONDS = 0.5
-# An outage may last so much longer by chance, and by such a share of its length.
+# By chance an outage may last twice as long, but only so many seconds longer, or such a share of its length.
 CHANCE_SECONDS, CHANCE_SHARE = 2.5, 0.2
 # So many calls may be hit by chance where etcd's client has noticed nothing, or those of so many seconds.
 STRAY_CALLS, STRAY_SECONDS = 2, 0.5
+# A busy machine may hold a member up for so long.
+HICCUP_SECONDS = 1
 # The errors of an outage that lasts. All others come from a refusal, or from a broken connection.
 OUTAGE = re.compile("deadline exceeded|context canceled|no leader|leader changed|request timed out|proposal dropped")
 BROKEN = re.compile("connection reset|broken pipe|EOF|Bad Gateway|REFUSED_STREAM")
@@ -64,9 +64,7 @@ def lasting_differences(story: Story, plays: list[tuple[Outcome, Outcome]]) -> l
 
 
 def differences(story: Story, ours: Outcome, etcds: Outcome) -> list[Difference]:
-    if ours.failure:
-        return [Difference("the story", "does not come to its end", ours.failure, may_be_chance=True)]
-    found = list(differences_of_members(ours, etcds))
+    found = list(floods(ours, etcds))
     for client in range(len(story.clients)):
         subject = f"client {client + 1}"
         findings = [
@@ -74,18 +72,15 @@ def differences(story: Story, ours: Outcome, etcds: Outcome) -> list[Difference]
             *worse_watches(story, client, ours, etcds),
             *worse_session(client, story.clients[client].ttl, ours, etcds)]
         found += [Difference(subject, *each, may_be_chance=True) for each in findings]
-        own, usual = (strange_responses(client, each, story.ends_processes) for each in (ours, etcds))
-        found += [Difference(subject, what, detail) for what, detail in own.items() if what not in usual]
     return found
 
 
-def differences_of_members(ours: Outcome, etcds: Outcome) -> Iterator[Difference]:
-    for name in ours.deaths.keys() - etcds.deaths.keys():
-        yield Difference(name, "ends", ours.deaths[name])
+def floods(ours: Outcome, etcds: Outcome) -> Iterator[Difference]:
     most = max(etcds.received.values(), default=0)
-    for name, size in ours.received.items():
+    for number, size in ours.received.items():
         if size > 2 * most + SPARE_BYTES:
-            yield Difference(name, "is flooded", f"it gets {size // 10**6} MB, and etcd's at most {most // 10**6}")
+            detail = f"it gets {size // 10**6} MB, and etcd's at most {most // 10**6}"
+            yield Difference(f"member {number}", "is flooded", detail)
 
 
 def is_known_exception(story: Story, client: Client, call: Record, began: float) -> bool:
@@ -100,30 +95,68 @@ def is_known_exception(story: Story, client: Client, call: Record, began: float)
         (client.attempts < 70 and is_in_long_outage) or (client.attempts <= 3 and is_near_deadline))
 
 
+class Calls:
+    """The calls of one kind that a client has made in one cluster."""
+
+    def __init__(self, outcome: Outcome, client: int, kind: str) -> None:
+        self.all = outcome.seen(client, kind)
+        self.rate = len(self.all) / (outcome.ended - outcome.began)
+        self.failed = [each for each in self.all if each.error]
+        # The times of the successful ones, in rising order.
+        self.times = sorted(each.seconds for each in self.all if not each.error)
+        self.longest = max(self.times, default=0)
+        # A failure is no better than a wait, so it counts among the calls that were hit.
+        self.hit = len(self.failed) + sum(each >= WAIT_SECONDS / 2 for each in self.times)
+        self.stray = max(STRAY_CALLS, STRAY_SECONDS * self.rate)
+
+    @property
+    def chance_seconds(self) -> float:
+        """How much longer their outage could have lasted."""
+        if not self.hit:
+            return 0
+        outage = len(self.failed) / self.rate + max(each.seconds for each in self.all)
+        return max(min(CHANCE_SECONDS, outage), CHANCE_SHARE * outage)
+
+
 def worse_calls(story: Story, kind: str, client: int, ours: Outcome, etcds: Outcome) -> Iterator[Finding]:
-    own, theirs = ours.seen(client, kind), etcds.seen(client, kind)
-    rate = len(own) / (ours.ended - ours.began)
-    failed, their_failed = ([each for each in calls if each.error] for calls in (own, theirs))
-    failed = [each for each in failed if not is_known_exception(story, story.clients[client], each, ours.began)]
-    # A failure is no better than a wait, so it counts among etcd's waits.
-    their_waits = sum(bool(each.error) or each.seconds >= WAIT_SECONDS / 2 for each in theirs)
-    stray = max(STRAY_CALLS, STRAY_SECONDS * rate)
-    by_chance = max(CHANCE_SECONDS * rate, CHANCE_SHARE * their_waits) if their_waits else 0
-
-    # A longer outage explains more errors of an outage, and one other error for each failed call of etcd's client.
-    explicable = sum(bool(OUTAGE.search(each.error)) for each in failed) + len(their_failed)
-    if len(failed) - len(their_failed) > stray + min(by_chance, explicable):
-        yield f"more calls of {kind} fail", f"{errors(failed)} of {len(own)}, and with etcd {errors(their_failed)}"
-    broken, their_broken = ([each for each in calls if BROKEN.search(each.error)] for calls in (own, theirs))
-    if len(broken) > stray and not their_broken:
+    own, theirs, settings = Calls(ours, client, kind), Calls(etcds, client, kind), story.clients[client]
+    failed = [each for each in own.failed if not is_known_exception(story, settings, each, ours.began)]
+    missing = len(theirs.times) - len(own.times) - (len(own.failed) - len(failed))
+    if missing > theirs.stray + failures_by_chance(failed, theirs, settings):
+        yield f"fewer calls of {kind} succeed", (
+            f"{len(own.times)} beside {errors(failed)} that fail, "
+            f"and with etcd {len(theirs.times)} beside {errors(theirs.failed)}")
+    broken, their_broken = ([each for each in calls if BROKEN.search(each.error)] for calls in (failed, theirs.failed))
+    if len(broken) > theirs.stray and not their_broken:
         yield f"calls of {kind} lose their connection", f"{errors(broken)}, and with etcd none"
-
-    waits = sum(each.seconds >= WAIT_SECONDS for each in own)
     # A backup takes as long as the database is large, and ours may have taken more writes.
-    if kind != "backup" and waits - their_waits > stray + by_chance:
-        longest, their_longest = (max((each.seconds for each in calls), default=0) for calls in (own, theirs))
-        yield f"more calls of {kind} wait", (
-            f"{waits} of {len(own)}, up to {longest:.1f} s, and with etcd {their_waits}, up to {their_longest:.1f} s")
+    if kind != "backup":
+        yield from worse_waits(kind, own, theirs)
+
+
+def failures_by_chance(failed: list[Record], theirs: Calls, client: Client) -> float:
+    """A longer outage explains more errors of an outage, and one other error for each failed call of etcd's client."""
+    seconds = theirs.chance_seconds
+    if not theirs.failed:
+        # The calls would first have used up the time that was left to them.
+        left = max(0, min(client.deadline or math.inf, REQUEST_TIMEOUT) - theirs.longest)
+        seconds = max(0, seconds - max(left, STRAY_SECONDS))
+    return min(seconds * theirs.rate, sum(bool(OUTAGE.search(each.error)) for each in failed) + len(theirs.failed))
+
+
+def worse_waits(kind: str, own: Calls, theirs: Calls) -> Iterator[Finding]:
+    """Compares the successful calls. Where more of etcd's have failed, as many of our slowest are left out."""
+    left_out = len(theirs.failed) - len(own.failed)
+    times = own.times[:-left_out] if left_out > 0 else own.times
+    waits = sum(each >= WAIT_SECONDS for each in times)
+    longer = max(theirs.chance_seconds, HICCUP_SECONDS)
+    total, their_total = (sum(max(0, each - WAIT_SECONDS / 2) for each in side) for side in (times, theirs.times))
+    # In a longer outage each call that was hit waits longer, and further calls are hit.
+    by_chance = theirs.chance_seconds * min(theirs.hit, len(times)) + max(theirs.rate, 2) * longer**2 / 2
+    detail = (f"{waits} of {len(own.all)}, up to {own.longest:.1f} s and {total:.1f} s in all, and with etcd "
+              f"{theirs.hit - len(theirs.failed)}, up to {theirs.longest:.1f} s and {their_total:.1f} s in all")
+    if total - their_total > by_chance or waits - theirs.hit > theirs.stray + theirs.chance_seconds * theirs.rate:
+        yield f"calls of {kind} wait longer", detail
 
 
 def worse_watches(story: Story, client: int, ours: Outcome, etcds: Outcome) -> Iterator[Finding]:

@@ -1,15 +1,20 @@
 """The judge finds each kind of harm, and puts up with chance. The drawing reaches all that a story can have."""
 
+import dataclasses
+import pathlib
+import tempfile
 import typing
 
 import pytest
 
 from framework.clients.steady import Record
+from twins import playing
 from twins import story as parts
 from twins.drawing import KINDS, draw
+from twins.faults import faults
 from twins.incidents import Incidents
 from twins.judging import differences, lasting_differences
-from twins.outcome import Outcome
+from twins.outcome import LastRead, Outcome
 from twins.story import Client, Incident, Setup, Story
 
 SECONDS, RATE = 20, 5
@@ -42,27 +47,111 @@ def renewals(silent):
     return [at(moment, "renewal") for moment in range(silent, SECONDS)]
 
 
+def one_wait(seconds):
+    return writes(0.1, seconds=seconds)
+
+
+def outage(seconds):
+    """The calls that begin in it end with it."""
+    return [dataclasses.replace(each, ended=max(each.ended, seconds)) for each in writes()]
+
+
+def outcome(records, **of_members):
+    return Outcome(0, SECONDS, [records], **of_members)
+
+
 def found(ours, etcds, **of_members):
-    outcomes = Outcome(0, SECONDS, [ours], **of_members), Outcome(0, SECONDS, [etcds], received={"m1": 10**8})
-    return [each.what for each in differences(STORY, *outcomes)]
+    return [each.what for each in differences(STORY, outcome(ours, **of_members), outcome(etcds, received={1: 10**8}))]
+
+
+@pytest.fixture
+def report(monkeypatch, tmp_path):
+    """Judges made-up plays, each a pair of outcomes. It has to use all of them, and keep the logs only for a report."""
+    def judge(*plays, story=STORY):
+        def play_once(_, __, folder):
+            folder.mkdir()
+            return left.pop(0)
+
+        left = list(plays)
+        monkeypatch.setattr(playing, "play_once", play_once)
+        monkeypatch.setattr(tempfile, "tempdir", logs := tempfile.mkdtemp(dir=tmp_path))
+        text = playing.report_of(story, tmp_path)
+        assert not left
+        assert len(list(pathlib.Path(logs).glob("*/play-*"))) == len(plays) * bool(text)
+        return text
+
+    return judge
+
+
+SOUND, SLOW = outcome(writes()), outcome(outage(5))
+HUNG = Outcome(0, 0, [], failure="status 1")
+FAULTS = [
+    ("ends", outcome(writes(), deaths={2: "status -11"})),
+    ("does not come to its end", HUNG),
+    ("never begins", outcome([])),
+    ("does not serve in the end", outcome(writes(), last_reads={1: LastRead(error=TIMEOUT)})),
+    ("has lost writes", outcome(writes(), last_reads={1: LastRead(198)})),
+    ("has other keys than another member", outcome(writes(), last_reads={1: LastRead(199, "a"), 2: LastRead(199, "b")})),
+    ("an error that etcd never sends", outcome(writes(0.1, "rpc error: code = Internal"))),
+    ("a stale read", outcome([*writes(), at(10, "read", key="", revision=120)])),
+    ("a stale read", outcome([*writes(), at(30, "read", key="", revision=201), at(31, "read", key="", revision=200)])),
+    ("a write gets a revision that was given out before", outcome([*writes(), at(30, "write", key="", revision=50)])),
+    ("a write gets a revision that was given out before", outcome([at(1, "write", key="", revision=50)] * 2)),
+    ("a progress notification that it did not ask for", outcome([*watch(), at(19, "progress")])),
+    ("an event from before its watch began", outcome(watch(range(99, 200)))),
+    ("an event twice, or out of order", outcome(watch([*range(100, 200), 199]))),
+    ("a watch misses an event", outcome(watch([100, *range(102, 200)]))),
+    ("a watch misses an event", outcome(watch(range(101, 200)))),
+]
+
+
+@pytest.mark.parametrize(("what", "ours"), FAULTS, ids=[what for what, _ in FAULTS])
+def test_a_fault_fails_at_first_sight_whatever_etcd_did(report, what, ours):
+    assert [each.split(": ")[1] for each in faults(STORY, ours)] == [what]
+    for etcds in (SOUND, ours, HUNG):
+        assert what in report((ours, etcds))
+    assert what in report((SLOW, SOUND), (ours, SOUND))
+    assert not report((SOUND, outcome(writes(), deaths=ours.deaths)))
+
+
+def test_a_watch_that_was_never_created_is_a_fault():
+    story = Story(Setup(), [Client(("watch", "quiet-watch"), (1,))], [])
+    assert faults(story, outcome(watch())) == ["client 1: never begins: quiet-watch"]
+
+
+@pytest.mark.parametrize(("kind", "of_etcd", "is_fault"), [
+    ("shrink", (1,), False), ("shrink", (2,), True), ("cut", (1,), True)])
+def test_only_a_member_of_etcd_may_end_and_only_on_a_shrunk_volume(kind, of_etcd, is_fault):
+    story = Story(Setup(of_etcd=of_etcd), STORY.clients, [Incident(kind, (1,))])
+    assert bool(faults(story, outcome(writes(), deaths={1: "status 1"}))) == is_fault
+
+
+def test_a_difference_in_timing_needs_further_plays(report):
+    assert not report((SLOW, SOUND), (SOUND, SOUND))
+    assert "wait longer" in report(*[(SLOW, SOUND)] * playing.PLAYS_MAX)
 
 
 @pytest.mark.parametrize(("what", "ours", "etcds"), [
-    ("more calls of write fail", writes(1, TIMEOUT), writes()),
-    ("more calls of write fail", writes(8, TIMEOUT), writes(4, TIMEOUT)),
-    ("more calls of write fail", writes(1, REFUSAL), writes(4, seconds=3)),
+    ("fewer calls of write succeed", writes(1, TIMEOUT), writes()),
+    ("fewer calls of write succeed", writes(3, TIMEOUT), one_wait(0.3)),
+    ("fewer calls of write succeed", writes(3, TIMEOUT), writes(SECONDS, seconds=0.3)),
+    ("fewer calls of write succeed", writes(3, TIMEOUT), outage(4.9)),
+    ("fewer calls of write succeed", writes(3, TIMEOUT), writes(0.1, NO_LEADER)),
+    ("fewer calls of write succeed", writes(8, TIMEOUT), writes(4, TIMEOUT)),
+    ("fewer calls of write succeed", writes(1, REFUSAL), writes(4, seconds=3)),
+    ("fewer calls of write succeed", writes()[:50], writes()),
+    ("fewer calls of write succeed", [], writes()),
     ("calls of write lose their connection", writes(1, f"{UNAVAILABLE}connection reset"), writes(1, TIMEOUT)),
-    ("more calls of write wait", writes(1, seconds=0.6), writes()),
+    ("calls of write wait longer", writes(1, seconds=0.6), writes()),
+    ("calls of write wait longer", one_wait(15), one_wait(0.3)),
+    ("calls of write wait longer", writes(4, seconds=15), writes(4, seconds=0.3)),
+    ("calls of write wait longer", writes(SECONDS, seconds=1), writes(SECONDS, seconds=0.3)),
+    ("calls of write wait longer", outage(4), outage(1.5)),
     ("more watches end", [at(5, "lost watch", error=COMPACTED)], []),
     ("more watches end", [*writes(), at(5, "lost watch", error=NO_LEADER)], writes()),
     ("a watch is silent for longer", watch(silent=4), watch()),
+    ("a watch is silent for longer", watch(range(100, 180)), watch()),
     ("its session is lost", [at(10, "lost lease")], renewals(silent=5)),
-    ("an error that etcd never sends", writes(0.1, "rpc error: code = Internal"), writes()),
-    ("a read misses a write", [*writes(), at(10, "read", key="", revision=120)], writes()),
-    ("a progress notification that it did not ask for", [*watch(), at(19, "progress")], watch()),
-    ("an event from before its watch began", watch(range(99, 200)), watch()),
-    ("an event twice, or out of order", watch([*range(100, 200), 199]), watch()),
-    ("a watch misses an event", watch([100, *range(102, 200)]), watch()),
 ], ids=lambda each: each if isinstance(each, str) else "")
 def test_harm_is_a_difference_only_if_our_client_has_it(what, ours, etcds):
     assert found(ours, etcds) == [what]
@@ -76,16 +165,19 @@ def test_harm_is_a_difference_only_if_our_client_has_it(what, ours, etcds):
     (writes(4, REFUSAL), writes(4, TIMEOUT, 5)),
     (writes(10, seconds=0.6), writes(10, seconds=0.4)),
     (writes(4, seconds=2), writes(4, NO_LEADER)),
+    (outage(2), outage(1.1)),
+    (outage(0.8), writes()),
     ([*writes(), at(4, "lost watch", error=NO_LEADER)], writes(4, TIMEOUT)),
     ([at(10, "lost lease")], renewals(silent=10)),
-], ids=["stray", "longer-election", "refusal-for-timeout", "near-the-limit", "wait-for-failure", "leader", "session"])
+], ids=["stray", "longer-outage", "refusal-for-timeout", "near-the-limit", "wait-for-failure", "longer-election",
+        "busy-machine", "leader", "session"])
 def test_what_chance_explains_is_no_difference(ours, etcds):
     assert found(ours, etcds) == []
 
 
-@pytest.mark.parametrize(("attempts", "outage", "is_harm"), [(14, 10, False), (100, 10, True), (14, 4, True)])
-def test_only_few_attempts_in_a_long_outage_excuse_a_refusal(attempts, outage, is_harm):
-    story = Story(Setup(), [Client(("write",), (1,), attempts=attempts)], [Incident("cut", (1,), 0, outage)])
+@pytest.mark.parametrize(("attempts", "seconds", "is_harm"), [(14, 10, False), (100, 10, True), (14, 4, True)])
+def test_only_few_attempts_in_a_long_outage_excuse_a_refusal(attempts, seconds, is_harm):
+    story = Story(Setup(), [Client(("write",), (1,), attempts=attempts)], [Incident("cut", (1,), 0, seconds)])
     ours, etcds = (Outcome(0, SECONDS, [writes(3, error, 7)]) for error in (REFUSAL, ""))
     assert bool(differences(story, ours, etcds)) == is_harm
 
@@ -100,8 +192,8 @@ def test_a_difference_lasts_only_if_our_best_play_is_worse_than_etcds_worst():
     assert not lasts((6, 1), (12, 6))
 
 
-def test_a_member_may_neither_end_nor_be_flooded():
-    assert found([], [], deaths={"m1": "status 1"}, received={"m1": 10**9, "m2": 10**8}) == ["ends", "is flooded"]
+def test_a_member_may_not_be_flooded():
+    assert found([], [], received={1: 10**9, 2: 10**8}) == ["is flooded"]
 
 
 def test_a_seed_always_gives_the_same_story_which_prints_as_python():

@@ -7,16 +7,27 @@ from framework.clients.steady import Record
 
 
 @dataclasses.dataclass
+class LastRead:
+    """What a member has responded to a linearizable read of all keys, after the story."""
+
+    revision: int = 0
+    digest: str = ""
+    error: str = ""
+
+
+@dataclasses.dataclass
 class Outcome:
     # When the calls began and stopped, as `time.time` tells it.
     began: float
     ended: float
     # What each client has seen, in the order of the story.
     records: list[list[Record]]
-    # The names of the members that have ended by themselves, with what is known of it.
-    deaths: dict[str, str] = dataclasses.field(default_factory=dict)
-    # The bytes that each member has got from the network, by its name.
-    received: dict[str, int] = dataclasses.field(default_factory=dict)
+    # The numbers of the members that have ended by themselves, with what is known of it.
+    deaths: dict[int, str] = dataclasses.field(default_factory=dict)
+    # The bytes that each member has got from the network, by its number.
+    received: dict[int, int] = dataclasses.field(default_factory=dict)
+    # Of each member that runs, by its number. Only our cluster is asked.
+    last_reads: dict[int, LastRead] = dataclasses.field(default_factory=dict)
     # Why the story has not come to its end. The other fields are empty then.
     failure: str = ""
 

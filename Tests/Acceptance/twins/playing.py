@@ -10,13 +10,14 @@ import sys
 import tempfile
 
 from framework.members.servers import OURS, REAL
+from twins.faults import faults
 from twins.judging import lasting_differences
 from twins.outcome import Outcome
 from twins.story import Story
 
 # When the first process of these namespaces ends, all others do.
 UNSHARE = ["unshare", "--net", "--mount", "--pid", "--mount-proc", "--kill-child"]
-# A difference counts when it shows twice, but one that chance can make has to show so often. Of two plays on etcd
+# A difference in timing has to show in so many plays if chance can make it, and otherwise in two. Of two plays on etcd
 # alone, one is worse than the other in a fifth of the stories: another member has won an election, or TCP has paused.
 PLAYS_MAX = 4
 
@@ -65,20 +66,25 @@ def play_once(story: Story, program: pathlib.Path, folder: pathlib.Path) -> tupl
 
 
 def report_of(story: Story, program: pathlib.Path, plays_max: int = PLAYS_MAX) -> str:
-    """Tells the differences that show in every play, and is empty if there are none. `program` is GoOrdinary.
+    """Tells the faults of any play, or the differences in timing that show in every play. `program` is GoOrdinary.
 
-    The logs and the records of the clients are kept if there is something to report.
+    It is empty if there are none. Otherwise the logs and the records of the clients are kept.
     """
     folder = pathlib.Path(tempfile.mkdtemp(prefix="etcd-twins-"))
-    plays, failures = [], 0
+    plays, failures, found = [], 0, []
     while len(plays) < plays_max:
-        ours, etcds = play_once(story, program, folder / f"play-{len(plays) + failures + 1}")
+        logs = folder / f"play-{len(plays) + failures + 1}"
+        ours, etcds = play_once(story, program, logs)
+        if certain := faults(story, ours):
+            return "\n".join([*certain, f"The logs are in {logs}. The story:", str(story)])
         if etcds.failure:
             if (failures := failures + 1) == 2:
                 raise Unplayable(f"{etcds.failure}The logs are in {folder}.")
             continue
         plays.append((ours, etcds))
-        if not (found := lasting_differences(story, plays)):
+        doubts, found = found, lasting_differences(story, plays)
+        if not found:
+            print("".join(f"Play {len(plays)} did not confirm: {each}\n" for each in doubts), end="")
             shutil.rmtree(folder)
             return ""
         if len(plays) >= 2 and not all(each.may_be_chance for each in found):

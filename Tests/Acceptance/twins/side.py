@@ -7,6 +7,8 @@ input, and writes the file "outcome".
 """
 
 import contextlib
+import hashlib
+import json
 import pathlib
 import pickle
 import signal
@@ -15,14 +17,17 @@ import sys
 import time
 
 from framework.members.clusters import Member, ip
+from framework.members.servers import REAL
 from twins.clients import RunningClient, way_of
-from twins.clusters import cluster_of, enable_users
+from twins.clusters import LOGIN, cluster_of, enable_users
 from twins.incidents import Incidents, sleep_until
-from twins.outcome import Outcome
+from twins.outcome import LastRead, Outcome
 from twins.story import Story
 
 # A side that takes so much longer than its story gives up.
 SPARE_SECONDS = 180
+# When the clients have ended, the members have so long to serve again.
+RECOVERY_SECONDS = 45
 
 
 def play(story: Story, binary: str, program: pathlib.Path, folder: pathlib.Path) -> Outcome:
@@ -47,8 +52,26 @@ def play(story: Story, binary: str, program: pathlib.Path, folder: pathlib.Path)
             for each in clients:
                 each.stop()
             records = [each.records() for each in clients]
-        received = {each.name: received_bytes(each) for each in cluster.members}
-        return Outcome(began, began + story.seconds, records, incidents.deaths, received)
+        members, latest = dict(enumerate(cluster.members, 1)), time.time() + RECOVERY_SECONDS
+        received = {number: received_bytes(each) for number, each in members.items()}
+        reads = {number: last_read(story, each, latest) for number, each in members.items()
+                 if binary != REAL and each.is_running}
+        for each in cluster.members:
+            incidents.note_death(each)
+        return Outcome(began, began + story.seconds, records, incidents.deaths, received, reads)
+
+
+def last_read(story: Story, member: Member, latest: float) -> LastRead:
+    while True:
+        status, output, error = member.etcdctl(
+            *[LOGIN] * story.setup.has_users, "get", "", "--prefix", "--write-out=json", "--command-timeout=15s")
+        if status == 0:
+            response = json.loads(output)
+            digest = hashlib.sha256(json.dumps(response.get("kvs")).encode()).hexdigest()
+            return LastRead(response["header"]["revision"], digest)
+        if time.time() > latest:
+            return LastRead(error=error[-400:])
+        time.sleep(0.5)
 
 
 def received_bytes(member: Member) -> int:

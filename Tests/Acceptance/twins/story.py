@@ -10,6 +10,9 @@ Habit = typing.Literal[
     "write", "heavy-write", "read", "renew-once", "lock", "backup", "watch", "quiet-watch", "session"]
 Front = typing.Literal["direct", "nginx", "haproxy", "grpc-proxy"]
 
+# The habits that make calls. The others keep streams open.
+CALLS = ("write", "heavy-write", "read", "renew-once", "lock", "backup")
+
 # The incidents that need the model of a cloud volume, and so FUSE and a loop device.
 AT_VOLUME = ("slow", "thin", "hang", "shrink", "evict")
 
