@@ -4,6 +4,7 @@ import contextlib
 import os
 import pathlib
 import subprocess
+import zlib
 from collections.abc import Iterator
 
 from framework.clients.rpc import message
@@ -15,7 +16,7 @@ from framework.members.clusters import Member, NamespaceCluster
 from framework.members.servers import REAL
 from framework.migration.mixed import enable_auth, lead
 from framework.security.certificates import SecureNamespaceCluster
-from twins.story import AT_VOLUME, Story
+from twins.story import AT_VOLUME, OF_DATABASE, OF_WAL, Story
 
 LOGIN = "--user=root:secret"
 # The readers of GoOrdinary take these keys in turn.
@@ -54,7 +55,7 @@ def cluster_of(story: Story, binary: str, folder: pathlib.Path) -> Iterator[Name
         for prefix in ([], *(each.prefix for each in cluster.members)):
             subprocess.run([*prefix, "sysctl", "--quiet", "--ignore", *STEADY_TCP], check=True)
         stack.enter_context(cluster)
-        if any(each.kind == "evict" for each in story.incidents):
+        if any(each.kind in ("evict", *OF_DATABASE, *OF_WAL) for each in story.incidents):
             write_old_keys(cluster)
         lead(cluster, cluster.members[0])
         yield cluster
@@ -67,11 +68,19 @@ def volume_of(story: Story, number: int) -> contextlib.AbstractContextManager[pa
     return in_memory(story.setup.volume_mebibytes << 20)
 
 
+def beginning_of_value(number: int) -> bytes:
+    """The value of that old key can be found in the database by these bytes."""
+    return b"the value of old/%d:" % number
+
+
 def write_old_keys(cluster: NamespaceCluster) -> None:
     """Returns when the keys are in the database of each member, which a backup waits for."""
     with contextlib.closing(cluster.leader().client()) as client:
         for number in range(OLD_KEY_COUNT):
-            client.kv("Put", message("PutRequest")(key=b"old/%d" % number, value=os.urandom(OLD_VALUE_SIZE)))
+            value = beginning_of_value(number) + os.urandom(OLD_VALUE_SIZE)
+            # The readers verify this checksum.
+            value += zlib.crc32(value).to_bytes(4, "big")
+            client.kv("Put", message("PutRequest")(key=b"old/%d" % number, value=value))
     for member in cluster.members:
         run(member, "snapshot", "save", str(cluster.folder / "backup"))
 

@@ -2,7 +2,7 @@
 
 import random
 
-from twins.story import AT_VOLUME, Client, Incident, Setup, Story
+from twins.story import AT_VOLUME, OF_DATABASE, OF_WAL, Client, Incident, Setup, Story
 
 # The kinds of incidents with their weights.
 KINDS = {
@@ -10,6 +10,12 @@ KINDS = {
     "evict": 1, "defragment": 1, "transfer": 1, "replace": 1,
 }
 AMOUNTS = {"slow": (0.02, 0.1, 0.6), "thin": (4, 12, 30), "shrink": (150, 200, 400)}
+# The chance that a story ends with damage, and the amounts of each kind.
+DAMAGE_SHARE = 0.4
+DAMAGES = {
+    "flip_value": range(300), "lose_database": (None,), "flip_wal": (0.001, 0.5, 0.999, 0.9999),
+    "cut_wal": (0, 0.5, 0.999, 0.9999), "lose_wal": (None,),
+}
 # These take the time that they need.
 MOMENTARY = ("evict", "defragment", "transfer")
 # Most outages are near the timeouts of elections, requests and sessions, where the behaviour changes.
@@ -35,6 +41,7 @@ def draw(seed: int) -> Story:
     """Each part has a random source of its own, so that a new choice at the end of one leaves the others alone."""
     setup = draw_setup(Chance(f"{seed} setup"))
     incidents = draw_incidents(Chance(f"{seed} incidents"), setup)
+    incidents += draw_damage(Chance(f"{seed} last damage"), setup, incidents)
     return Story(setup, draw_clients(Chance(f"{seed} clients"), setup, incidents), incidents)
 
 
@@ -86,6 +93,17 @@ def draw_company(chance: Chance, setup: Setup, incident: Incident) -> list[Incid
         if len(sound) > 1 and chance.happens(0.3):
             company.append(Incident("transfer", (chance.choice(sound),), incident.at + incident.seconds * 0.75))
     return company
+
+
+def draw_damage(chance: Chance, setup: Setup, incidents: list[Incident]) -> list[Incident]:
+    """One member gets it behind all other incidents, because healing needs every voter, and three of them."""
+    ours = [each for each in setup.members if each not in setup.of_etcd]
+    if not chance.happens(DAMAGE_SHARE) or any(each.kind == "replace" for each in incidents):
+        return []
+    kind = chance.choice(OF_DATABASE + OF_WAL if setup.size >= 3 else OF_DATABASE)
+    return [Incident(
+        kind, (chance.choice(ours),), max(each.end for each in incidents) + chance.choice((1, 3)),
+        seconds=0 if kind == "flip_value" else chance.choice((0, 1, 3)), amount=chance.choice(DAMAGES[kind]))]
 
 
 def draw_clients(chance: Chance, setup: Setup, incidents: list[Incident]) -> list[Client]:

@@ -1,20 +1,28 @@
-"""Makes the incidents of a story happen. Each kind is a method of `Incidents` with its name."""
+"""Makes the incidents of a story happen. Each kind is a method of `Incidents` with its name.
+
+Only our members get damage, because etcd does not repair itself: it serves a damaged value, and does not start from a
+damaged WAL. A member of etcd gets the cheapest repair by an operator instead. It is killed, and then started with sound
+files if the database is hit, or replaced if the WAL is.
+"""
 
 import concurrent.futures
 import contextlib
 import math
 import os
+import pathlib
 import shutil
 import signal
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
+from framework.faults.damage import flip, last_record_end
+from framework.faults.healing import flip_all
 from framework.host.cloud_volumes import delayed
 from framework.host.page_cache import database, unmap_database
 from framework.members.clusters import Member, NamespaceCluster
-from framework.members.servers import eventually
-from twins.clusters import LOGIN, OLD_KEY_COUNT, OLD_VALUE_SIZE
+from framework.members.servers import REAL, eventually
+from twins.clusters import LOGIN, OLD_KEY_COUNT, OLD_VALUE_SIZE, beginning_of_value
 from twins.story import Incident, Story
 
 # etcd stays in the quorum for some 8 s while it stops. Its absence would then not meet the same incidents as ours.
@@ -89,6 +97,38 @@ class Incidents:
             insist("member", "add", member.name, f"--peer-urls={member.peer_url}")
             member.state = "existing"
 
+    def flip_value(self, member: Member, incident: Incident) -> None:
+        """A bit flips in the value of the old key `amount`, which is then read at the running member."""
+        if member.binary == REAL:
+            return self.kill(member, incident)
+        number = int(incident.amount)
+        flip_all(database(member), beginning_of_value(number))
+        with self.starting(member):
+            self.operate(member, "get", f"old/{number}", "--consistency=s", "--command-timeout=1s")
+
+    def lose_database(self, member: Member, incident: Incident) -> None:
+        with self.down(member, signal.SIGKILL, incident.seconds):
+            if member.binary != REAL:
+                database(member).unlink()
+
+    def flip_wal(self, member: Member, incident: Incident) -> None:
+        """A bit flips behind the share `amount` of the records of the last segment."""
+        self.damage_wal(member, incident, flip)
+
+    def cut_wal(self, member: Member, incident: Incident) -> None:
+        """The last segment keeps the share `amount` of its records."""
+        self.damage_wal(member, incident, os.truncate)
+
+    def lose_wal(self, member: Member, incident: Incident) -> None:
+        self.damage_wal(member, incident, lambda segment, _: shutil.rmtree(segment.parent))
+
+    def damage_wal(self, member: Member, incident: Incident, harm: Callable[[pathlib.Path, int], None]) -> None:
+        if member.binary == REAL:
+            return self.replace(member, incident)
+        with self.down(member, signal.SIGKILL, incident.seconds):
+            segment = max((member.volumes["wal"] / member.name).rglob("*.wal"))
+            harm(segment, int(last_record_end(segment) * (incident.amount or 0)))
+
     @contextlib.contextmanager
     def down(self, member: Member, how: signal.Signals, seconds: float) -> Iterator[None]:
         self.note_death(member)
@@ -100,8 +140,13 @@ class Incidents:
         back = time.time() + seconds
         yield
         sleep_until(back)
+        with self.starting(member):
+            member.start(wait=False)
+
+    @contextlib.contextmanager
+    def starting(self, member: Member) -> Iterator[None]:
         starts, latest = member.log_text().count(READY), time.time() + START_SECONDS
-        member.start(wait=False)
+        yield
         eventually(lambda: member.log_text().count(READY) > starts or time.time() > latest)
 
     def freeze(self, member: Member, incident: Incident) -> None:

@@ -10,7 +10,7 @@ import pytest
 from framework.clients.steady import Record
 from twins import playing
 from twins import story as parts
-from twins.drawing import KINDS, draw
+from twins.drawing import DAMAGES, KINDS, draw
 from twins.faults import faults
 from twins.incidents import Incidents
 from twins.judging import differences, lasting_differences
@@ -206,4 +206,5 @@ def test_the_seeds_draw_every_habit_front_and_incident():
     clients = [client for each in stories for client in each.clients]
     assert {habit for each in clients for habit in each.habits} == set(typing.get_args(parts.Habit))
     assert {each.front for each in clients} == set(typing.get_args(parts.Front))
-    assert {incident.kind for each in stories for incident in each.incidents} == set(KINDS) <= set(vars(Incidents))
+    kinds = {incident.kind for each in stories for incident in each.incidents}
+    assert kinds == {*KINDS, *DAMAGES} <= set(vars(Incidents))

@@ -123,4 +123,14 @@ STORIES = {
         [Client(("write",), (3,), deadline=None)],
         [Incident("freeze", (3,), at=0.5, seconds=7)],
         calm_seconds=2),
+    "a-flipped-bit-costs-no-more-than-a-restart": Story(
+        Setup(),
+        [Client(("write", "read", "watch", "session"), members) for members in (FROM_FOLLOWER, (3,))],
+        [Incident("flip_value", (3,), at=1, amount=7)],
+        calm_seconds=4),
+    "a-lost-wal-costs-no-more-than-a-replacement": Story(
+        Setup(),
+        [Client(("write", "read", "watch", "session"), members) for members in (FROM_FOLLOWER, (3,))],
+        [Incident("lose_wal", (3,), at=1, seconds=1)],
+        calm_seconds=7),
 }

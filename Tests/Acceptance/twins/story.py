@@ -15,6 +15,8 @@ CALLS = ("write", "heavy-write", "read", "renew-once", "lock", "backup")
 
 # The incidents that need the model of a cloud volume, and so FUSE and a loop device.
 AT_VOLUME = ("slow", "thin", "hang", "shrink", "evict")
+# The damage that a member repairs from its own files, and the damage that it has to heal from the others.
+OF_DATABASE, OF_WAL = ("flip_value", "lose_database"), ("flip_wal", "cut_wal", "lose_wal")
 
 
 class Printable:
@@ -105,7 +107,7 @@ class Story:
 
     @property
     def ends_processes(self) -> bool:
-        return any(each.kind in ("kill", "restart", "replace") for each in self.incidents)
+        return any(each.kind in ("kill", "restart", "replace", *OF_DATABASE, *OF_WAL) for each in self.incidents)
 
     def __str__(self) -> str:
         clients = "".join(f"        {each},  # client {number}\n" for number, each in enumerate(self.clients, 1))

@@ -4,7 +4,9 @@ package main
 import (
 	"context"
 	"crypto/rand"
+	"encoding/binary"
 	"fmt"
+	"hash/crc32"
 	"io"
 	chance "math/rand"
 	"sync"
@@ -105,11 +107,18 @@ func put(client *clientv3.Client, prefix string, size int) call {
 }
 
 // get reads keys that lie far from each other in the database, so that each read needs another page.
+// Their values end with a checksum.
 func get(client *clientv3.Client) call {
 	return func(ctx context.Context, number int) (int64, error) {
 		response, err := client.Get(ctx, fmt.Sprint("old/", number*37%oldKeyCount))
 		if err != nil {
 			return 0, err
+		}
+		for _, pair := range response.Kvs {
+			end := len(pair.Value) - crc32.Size
+			if end < 0 || crc32.ChecksumIEEE(pair.Value[:end]) != binary.BigEndian.Uint32(pair.Value[end:]) {
+				return 0, fmt.Errorf("the value of %s is damaged", pair.Key)
+			}
 		}
 		return response.Header.Revision, nil
 	}
