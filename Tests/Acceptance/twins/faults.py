@@ -15,14 +15,17 @@ from twins.story import CALLS, Client, Story
 
 # What a client of etcd may be told: one of etcd's errors, that its time is over, or that its connection has broken.
 USUAL_ERRORS = re.compile(
-    "etcdserver: |auth: |proposal dropped|deadline exceeded|context canceled|code = Unavailable|RST_STREAM|EOF|^$")
+    "etcdserver: |auth: |proposal dropped|not a primary lessor|deadline exceeded|context canceled|code = Unavailable"
+    "|RST_STREAM|EOF|^$")
+# etcd 3.5 panics in this function if an automatic compaction is due before its start has finished.
+ETCDS_OWN_PANIC = "v3compactor.(*Periodic).Run"
 WRITES = ("write", "heavy-write")
 
 
 def faults(story: Story, outcome: Outcome) -> list[str]:
     """Each is a line of the form "subject: what has happened: detail"."""
     if outcome.failure:
-        return [f"the story: does not come to its end: {outcome.failure}"]
+        return [] if ETCDS_OWN_PANIC in outcome.failure else [f"the story: does not come to its end: {outcome.failure}"]
     answered = sorted(
         (each for records in outcome.records for each in records
          if each.kind in (*WRITES, "read") and not each.error),
@@ -39,10 +42,10 @@ def faults(story: Story, outcome: Outcome) -> list[str]:
 
 
 def deaths(story: Story, outcome: Outcome) -> Iterator[str]:
-    """A member of etcd in our cluster counts too, unless its volume was shrunk: etcd ends when that is full."""
+    """A member of etcd in our cluster counts too, unless it has ended by a known bug of its own, or on a full volume."""
     shrunk = {number for each in story.incidents if each.kind == "shrink" for number in each.members}
     for number, detail in outcome.deaths.items():
-        if number not in shrunk & set(story.setup.of_etcd):
+        if number not in shrunk & set(story.setup.of_etcd) and ETCDS_OWN_PANIC not in detail:
             yield f"member {number}: ends: {detail}"
 
 

@@ -31,6 +31,7 @@ GRACE_SECONDS = 1
 SETTLING_SECONDS = 5.5
 # The next incident has to meet a member that serves, on both sides. Without a majority it waits only so long.
 READY, START_SECONDS = "ready to serve client requests", 3
+DONE_BEFORE = ("etcdserver: member not found", "etcdserver: Peer URLs already exists")
 
 
 def sleep_until(moment: float) -> None:
@@ -70,9 +71,10 @@ class Incidents:
             self.deaths.setdefault(self.cluster.members.index(member) + 1, detail)
 
     def operate(self, member: Member, *words: str) -> bool:
-        """Returns whether a command of etcdctl at that member has succeeded."""
+        """Returns whether a command of etcdctl at that member has succeeded, now or in an attempt that timed out."""
         with contextlib.suppress(subprocess.TimeoutExpired):
-            return member.etcdctl(*[LOGIN] * self.story.setup.has_users, *words)[0] == 0
+            status, _, error = member.etcdctl(*[LOGIN] * self.story.setup.has_users, *words)
+            return status == 0 or any(each in error for each in DONE_BEFORE)
         return False
 
     def kill(self, member: Member, incident: Incident) -> None:

@@ -11,7 +11,7 @@ from framework.clients.steady import Record
 from twins import playing
 from twins import story as parts
 from twins.drawing import DAMAGES, KINDS, draw
-from twins.faults import faults
+from twins.faults import ETCDS_OWN_PANIC, faults
 from twins.incidents import Incidents
 from twins.judging import differences, lasting_differences
 from twins.outcome import LastRead, Outcome
@@ -125,6 +125,11 @@ def test_a_watch_that_was_never_created_is_a_fault():
 def test_only_a_member_of_etcd_may_end_and_only_on_a_shrunk_volume(kind, of_etcd, is_fault):
     story = Story(Setup(of_etcd=of_etcd), STORY.clients, [Incident(kind, (1,))])
     assert bool(faults(story, outcome(writes(), deaths={1: "status 1"}))) == is_fault
+
+
+def test_a_play_that_etcd_has_spoilt_is_repeated(report):
+    assert not report((SOUND, HUNG), (SOUND, SOUND))
+    assert not report((Outcome(0, 0, [], failure=ETCDS_OWN_PANIC), SOUND), (SOUND, SOUND))
 
 
 def test_a_difference_in_timing_needs_further_plays(report):

@@ -23,7 +23,7 @@ PLAYS_MAX = 4
 
 
 class Unplayable(Exception):
-    """The story has not come to its end on etcd's cluster, so there is nothing to compare with."""
+    """etcd has kept the story from coming to its end, so there is nothing to compare with."""
 
 
 class Side:
@@ -77,9 +77,9 @@ def report_of(story: Story, program: pathlib.Path, plays_max: int = PLAYS_MAX) -
         ours, etcds = play_once(story, program, logs)
         if certain := faults(story, ours):
             return "\n".join([*certain, f"The logs are in {logs}. The story:", str(story)])
-        if etcds.failure:
+        if failure := etcds.failure or ours.failure:
             if (failures := failures + 1) == 2:
-                raise Unplayable(f"{etcds.failure}The logs are in {folder}.")
+                raise Unplayable(f"{failure}The logs are in {folder}.")
             continue
         plays.append((ours, etcds))
         doubts, found = found, lasting_differences(story, plays)

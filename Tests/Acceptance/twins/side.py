@@ -24,7 +24,7 @@ from twins.incidents import Incidents, sleep_until
 from twins.outcome import LastRead, Outcome
 from twins.story import Story
 
-# A side that takes so much longer than its story gives up.
+# A side gives up if it takes so long to get ready, or so much longer than its story.
 SPARE_SECONDS = 180
 # When the clients have ended, the members have so long to serve again.
 RECOVERY_SECONDS = 45
@@ -41,7 +41,9 @@ def play(story: Story, binary: str, program: pathlib.Path, folder: pathlib.Path)
         if story.setup.has_users:
             enable_users(cluster.members[0])
         print("ready", flush=True)
+        signal.alarm(0)
         input()
+        signal.alarm(int(story.seconds) + SPARE_SECONDS)
         for each in clients:
             stack.enter_context(each)
         for each in clients:
@@ -88,7 +90,7 @@ def main(binary: str, program: str, name: str) -> None:
     folder = pathlib.Path(name)
     story = pickle.loads((folder / "story").read_bytes())
     signal.signal(signal.SIGALRM, give_up)
-    signal.alarm(int(story.seconds) + SPARE_SECONDS)
+    signal.alarm(SPARE_SECONDS)
     # The names of the members' namespaces are then this side's alone.
     subprocess.run(["mount", "--mkdir", "--types=tmpfs", "none", "/run/netns"], check=True)
     ip("link", "set", "lo", "up")
