@@ -66,8 +66,8 @@ def found(ours, etcds, **of_members):
 
 @pytest.fixture
 def report(monkeypatch, tmp_path):
-    """Judges made-up plays, each a pair of outcomes. It has to use all of them, and keep the logs only for a report."""
-    def judge(*plays, story=STORY):
+    """Judges made-up plays, each a pair of outcomes. It has to use all of them, and keep the logs of any difference."""
+    def judge(*plays, has_doubts=False):
         def play_once(_, __, folder):
             folder.mkdir()
             return left.pop(0)
@@ -75,9 +75,9 @@ def report(monkeypatch, tmp_path):
         left = list(plays)
         monkeypatch.setattr(playing, "play_once", play_once)
         monkeypatch.setattr(tempfile, "tempdir", logs := tempfile.mkdtemp(dir=tmp_path))
-        text = playing.report_of(story, tmp_path)
+        text = playing.report_of(STORY, tmp_path)
         assert not left
-        assert len(list(pathlib.Path(logs).glob("*/play-*"))) == len(plays) * bool(text)
+        assert len(list(pathlib.Path(logs).glob("*/play-*"))) == len(plays) * bool(text or has_doubts)
         return text
 
     return judge
@@ -133,7 +133,7 @@ def test_a_play_that_etcd_has_spoilt_is_repeated(report):
 
 
 def test_a_difference_in_timing_needs_further_plays(report):
-    assert not report((SLOW, SOUND), (SOUND, SOUND))
+    assert not report((SLOW, SOUND), (SOUND, SOUND), has_doubts=True)
     assert "wait longer" in report(*[(SLOW, SOUND)] * playing.PLAYS_MAX)
 
 

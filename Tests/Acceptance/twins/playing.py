@@ -68,7 +68,7 @@ def play_once(story: Story, program: pathlib.Path, folder: pathlib.Path) -> tupl
 def report_of(story: Story, program: pathlib.Path, plays_max: int = PLAYS_MAX) -> str:
     """Tells the faults of any play, or the differences in timing that show in every play. `program` is GoOrdinary.
 
-    It is empty if there are none. Otherwise the logs and the records of the clients are kept.
+    It is empty if there are none. The logs and the records of the clients are kept if any play has had a difference.
     """
     folder = pathlib.Path(tempfile.mkdtemp(prefix="etcd-twins-"))
     plays, failures, found = [], 0, []
@@ -84,8 +84,10 @@ def report_of(story: Story, program: pathlib.Path, plays_max: int = PLAYS_MAX) -
         plays.append((ours, etcds))
         doubts, found = found, lasting_differences(story, plays)
         if not found:
-            print("".join(f"Play {len(plays)} did not confirm: {each}\n" for each in doubts), end="")
-            shutil.rmtree(folder)
+            if doubts:
+                print(*doubts, f"Play {len(plays)} has not confirmed that. The logs are in {folder}.", sep="\n")
+            else:
+                shutil.rmtree(folder)
             return ""
         if len(plays) >= 2 and not all(each.may_be_chance for each in found):
             break
