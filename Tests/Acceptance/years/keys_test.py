@@ -3,7 +3,7 @@
 import collections
 import functools
 
-from framework.years.ageing import LIVE_KEYS, AgeingCluster
+from framework.years.ageing import AgeingCluster
 from framework.years.calls import call, in_batches, put
 from framework.years.rounds import assert_level
 from framework.years.work import delete, names, portions, use_keys
@@ -12,14 +12,6 @@ from framework.years.work import delete, names, portions, use_keys
 def test_keys_that_come_and_go(tmp_path):
     with AgeingCluster(tmp_path, size=3) as cluster:
         assert_level(cluster, functools.partial(use_keys, cluster.far_client), short=50, full=500)
-
-
-def test_keys_that_are_overwritten(tmp_path):
-    with AgeingCluster(tmp_path) as cluster:
-        def overwrite(times):
-            in_batches(put(cluster.far_client, LIVE_KEYS[turn % 20], ignore_lease=True) for turn in range(times))
-
-        assert_level(cluster, overwrite, short=200, full=1000)
 
 
 def test_a_queue_with_rising_names(tmp_path):

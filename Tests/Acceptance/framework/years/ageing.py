@@ -17,6 +17,8 @@ from framework.years.form import FORM
 STRIDE_ENTRIES = 1000
 # A member keeps what so many compactions have deleted, for their hashes.
 REMEMBERED_COMPACTIONS = 10
+# The thread that prepares the next segment of the WAL has this buffer. It comes and goes with each segment.
+PREPARATION_BYTES = 512 << 10
 # The clocks may jump between a ping and its response.
 PATIENT = "--grpc-keepalive-timeout=1000000h"
 # What a member keeps of its past by design is made small, so that it is full after the first round.
@@ -147,4 +149,5 @@ class AgeingCluster(contextlib.ExitStack):
                  for name, each in self.programs.items()}
         for each in self.members:
             found[each.name] |= holdings.of_folder(each.data)
+            found[each.name]["heap"] -= PREPARATION_BYTES * len(each.threads("next-segment"))
         return {(name, quantity): amount for name, amounts in found.items() for quantity, amount in amounts.items()}

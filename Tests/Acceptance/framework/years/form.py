@@ -19,8 +19,14 @@ class Form:
     rest_seconds: float
     # The calls that are under way together while a heap is read. Each of them blurs the reading.
     calls_at_once: int
+    # A leak of so many bytes for each Put, Txn or renewal has to be noticed.
+    noticed_bytes: int
 
 
-SHORT = Form("short", members=1, rounds=4, stretches=3, heap_noise=128 << 10, rest_seconds=0, calls_at_once=50)
-FULL = Form("full", members=3, rounds=10, stretches=3, heap_noise=8 << 10, rest_seconds=5.5, calls_at_once=1)
+SHORT = Form(
+    "short", members=1, rounds=4, stretches=3, heap_noise=128 << 10, rest_seconds=0, calls_at_once=50,
+    noticed_bytes=160)
+FULL = Form(
+    "full", members=3, rounds=10, stretches=3, heap_noise=8 << 10, rest_seconds=5.5, calls_at_once=1,
+    noticed_bytes=4)
 FORM = {each.name: each for each in (SHORT, FULL)}[os.environ.get("YEARS_FORM", "short")]

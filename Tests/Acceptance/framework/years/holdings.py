@@ -11,6 +11,8 @@ from framework.host.libraries import preloading, shared
 
 MAPPING = re.compile(r"^\w+-\w+ (\S+) \S+ \S+ \S+ *(.*)\nSize: +(\d+) kB\n(?:.*\n)*?Rss: +(\d+) kB", re.MULTILINE)
 THREAD_STACK_KIB = 8192
+# jemalloc does not round this size up. It would make 8 bytes of 4.
+LEAK_BLOCK_SIZE = 256
 
 
 class HeapCounts(ctypes.Structure):
@@ -23,7 +25,7 @@ class Heap:
     """The exact size of the heap of the one process that has this environment."""
 
     def __init__(self, path, environment):
-        self.counts = shared(HeapCounts, path)
+        self.counts, self.leaked = shared(HeapCounts, path), 0
         self.environment = preloading({**environment, "HEAP_COUNTS": str(path)}, "counted_heap", "-ljemalloc")
 
     def forget_lowest(self):
@@ -35,9 +37,10 @@ class Heap:
         assert self.counts.live, "The heap is not counted. A statically linked server cannot preload a library."
         return self.counts.lowest
 
-    def leak(self, blocks, size):
-        self.counts.leak_size = size
-        self.counts.leaks_wanted += blocks
+    def leak(self, size):
+        """Each of the next allocations loses a block, until so many bytes are lost."""
+        self.leaked += size
+        self.counts.leak_size, self.counts.leaks_wanted = LEAK_BLOCK_SIZE, self.leaked // LEAK_BLOCK_SIZE
 
 
 def stack_bytes(process):

@@ -33,7 +33,7 @@ class Life:
         self.cluster.compact()
         cost = (self.cluster.cpu_seconds() - before) / self.n
         if self.leak:
-            self.cluster.heaps[self.cluster.front].leak(self.n, self.leak)
+            self.cluster.heaps[self.cluster.front].leak(self.n * self.leak)
         self.cluster.let_pass(10 * YEAR // FORM.rounds)
         return cost
 
