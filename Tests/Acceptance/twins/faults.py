@@ -42,7 +42,7 @@ def faults(story: Story, outcome: Outcome) -> list[str]:
 
 
 def deaths(story: Story, outcome: Outcome) -> Iterator[str]:
-    """A member of etcd in our cluster counts too, unless it has ended by a known bug of its own, or on a full volume."""
+    """A member of etcd in our cluster counts too, unless a known bug of its own or a full volume has ended it."""
     shrunk = {number for each in story.incidents if each.kind == "shrink" for number in each.members}
     for number, detail in outcome.deaths.items():
         if number not in shrunk & set(story.setup.of_etcd) and ETCDS_OWN_PANIC not in detail:
