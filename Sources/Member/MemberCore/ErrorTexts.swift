@@ -4,16 +4,6 @@ import MVCC
 import Raft
 import Store
 
-extension BackendError {
-    /// Whether the file itself is damaged, so that it has to be rebuilt.
-    package var isDamage: Bool {
-        switch self {
-        case .corrupted, .truncated: true
-        case .locked, .system, .database, .full, .tooManyReaders, .sameProcessNumber: false
-        }
-    }
-}
-
 /// The sentence an operator reads.
 package func describe(_ error: BackendError) -> String { error.description }
 

@@ -18,6 +18,7 @@ extension BackendError: CustomStringConvertible {
             "database: \(call) failed with LMDB's code \(code), which points to a bug in this server and not "
                 + "to the disk"
         case .database(let call, let code): "database: \(call) failed with LMDB's code \(code)"
+        case .unsettled(let path, let reason): "database \(path) was replaced, but not durably: \(reason)"
         case .full: "database: no space left on device"
         case .tooManyReaders: "database: all reader slots are taken"
         case .sameProcessNumber(let path):

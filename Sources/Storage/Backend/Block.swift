@@ -118,10 +118,17 @@ extension Block {
         unsafe isCompressed && plainSize(ofValue: index) != self[index].value.count
     }
 
-    /// Whether the stored bytes and the plain size of a compressed value are as they were written.
-    func hasSoundSeal(_ index: Int) -> Bool {
+    /// Zero if the stored bytes and the plain size of a compressed value are as they were written.
+    func sealDifference(_ index: Int) -> UInt32 {
         unsafe bytes.number(at: seal(index) + 4, UInt32.self)
-            == self[index].value.checksum(after: UInt32(plainSize(ofValue: index)))
+            ^ self[index].value.checksum(after: UInt32(plainSize(ofValue: index)))
+    }
+
+    /// The record whose value is the dictionary of a compressed one, or that one itself if it is the first.
+    func dictionary(of index: Int) -> Int? {
+        (0...index).first {
+            unsafe hasCompressedValue($0) && plainSize(ofValue: $0) <= ValueCompression.dictionarySizeMax
+        }
     }
 
     private func seal(_ index: Int) -> Int { unsafe headSize - (count - index) * Self.sealSize }

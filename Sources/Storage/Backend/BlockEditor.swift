@@ -199,11 +199,16 @@ import CPlatform
     private func copy(_ index: Int, of block: Block, _ expander: ValueExpander?) throws(BackendError)
         -> StoredRecord
     {
-        guard let record = unsafe expander == nil ? block[index] : expander?.record(index, of: block) else {
-            throw unsafe tree.generation.damage(at: block.bytes.baseAddress)
+        let stored = unsafe block[index]
+        var value = unsafe stored.value
+        if let plain = unsafe expander?.record(index, of: block) {
+            unsafe value = plain.value
+        } else if let expander {
+            // A damaged value that cannot be expanded must not keep its neighbours from being deleted.
+            unsafe value = try expander.hold(tree.generation.damagedValue(index, of: block, accepts: true))
         }
         return unsafe StoredRecord(
-            key: arena.copy(record.key), value: arena.copy(record.value), checksum: record.checksum)
+            key: arena.copy(stored.key), value: arena.copy(value), checksum: stored.checksum)
     }
 
     /// Writes the run as blocks; as one without records if it has none.

@@ -21,6 +21,9 @@ import Pacing
     /// `find` verifies only its record, which is cheaper than the head of the block.
     private var isHeadVerified = false
     private var expander: ValueExpander?
+    /// Set by a caller that has to get past a `DamagedRecord`, and gives its value to no client. It then gets
+    /// the likely value, if the environment tolerates such records.
+    package var acceptsDamage = false
 
     /// A cursor of a read transaction, standing nowhere.
     package init(_ transaction: borrowing ReadTransaction, _ bucket: Bucket) throws(BackendError) {
@@ -196,9 +199,7 @@ import Pacing
     {
         if unsafe block.hasCompressedValue(index) { return try unsafe expandedRecord(of: block) }
         let record = unsafe block[index]
-        guard unsafe record.isSound(in: .key) else {
-            throw unsafe tree.generation.damage(at: record.value.baseAddress)
-        }
+        guard unsafe record.isSound(in: .key) else { return try unsafe damagedRecord(of: block) }
         return unsafe record
     }
 
@@ -206,9 +207,17 @@ import Pacing
     {
         if expander == nil { expander = ValueExpander() }
         guard let record = unsafe expander?.record(index, of: block), unsafe record.isSound(in: .key) else {
-            throw unsafe tree.generation.damage(at: block.bytes.baseAddress)
+            return try unsafe damagedRecord(of: block)
         }
         return unsafe record
+    }
+
+    @inline(never) private mutating func damagedRecord(of block: Block) throws(BackendError) -> StoredRecord {
+        let likely = try unsafe tree.generation.damagedValue(index, of: block, accepts: acceptsDamage)
+        let expander = expander ?? ValueExpander()
+        self.expander = expander
+        return unsafe StoredRecord(
+            key: block.key(index), value: expander.hold(likely), checksum: block[index].checksum)
     }
 
     /// The record of a node that is no block.

@@ -1,14 +1,43 @@
 import CLMDB
 import Invariants
+import Synchronization
 
-/// Makes the errors for damage of one database, and tells its owner of each, whichever thread finds it.
+/// Makes the errors for damage of one database, remembers it, and tells its owner of each, whichever thread
+/// finds it.
 final class DamageWatch: Sendable {
-    private let path: String
-    let handler = StoredCallback<@Sendable (BackendError) -> Void>()
+    /// The damage that the present file is known to have.
+    struct Known {
+        /// By their keys. One goes when a compaction has deleted it (`Environment.recheckDamage`).
+        var records: [[UInt8]: DamagedRecord] = [:]
+        /// The offset of the first damage that is not confined to one of these.
+        var other: Int?
+    }
 
-    init(path: String) { self.path = path }
+    /// With more damaged records, the file counts as damaged as a whole.
+    private static let recordsMax = 4096
+
+    let path: String
+    let handler = StoredCallback<@Sendable (BackendError) -> Void>()
+    let known = Mutex(Known())
+    /// See `Environment.Options.toleratesDamagedRecords`.
+    let isTolerant: Bool
+
+    init(path: String, isTolerant: Bool) { (self.path, self.isTolerant) = (path, isTolerant) }
 
     func report(offset: Int) -> BackendError {
+        known.withLock { $0.other = $0.other ?? offset }
+        return tell(offset: offset)
+    }
+
+    func report(_ record: DamagedRecord) -> BackendError {
+        known.withLock { known in
+            guard known.records.count >= Self.recordsMax else { return known.records[record.key] = record }
+            if known.records[record.key] == nil { known.other = known.other ?? record.offset }
+        }
+        return tell(offset: record.offset)
+    }
+
+    private func tell(offset: Int) -> BackendError {
         let error = BackendError.corrupted(path: path, offset: offset)
         handler.body?(error)
         return error
@@ -19,6 +48,20 @@ extension Generation {
     /// Reports damage at an address of the map. Where that is not known the offset is 0.
     @inline(never) func damage(at address: UnsafeRawPointer?) -> BackendError {
         watch.report(offset: offset(of: UInt(bitPattern: address)) ?? 0)
+    }
+
+    /// Reports a record of a block that cannot be read. Returns its likely value if the caller `accepts` that
+    /// and nothing else of the block is in doubt.
+    @inline(never) func damagedValue(_ index: Int, of block: Block, accepts: Bool) throws(BackendError)
+        -> [UInt8]
+    {
+        guard unsafe block.hasSoundHead else { throw unsafe damage(at: block.bytes.baseAddress) }
+        let (key, start) = unsafe (Array(block.key(index)), UInt(bitPattern: block[index].value.baseAddress))
+        let likely =
+            watch.known.withLock { $0.records[key]?.likelyValue } ?? (unsafe block.likelyValue(index))
+        let error = watch.report(DamagedRecord(key: key, likelyValue: likely, offset: offset(of: start) ?? 0))
+        guard accepts, watch.isTolerant else { throw error }
+        return likely
     }
 
     func offset(of address: UInt) -> Int? { map.contains(address) ? Int(address - map.lowerBound) : nil }
@@ -71,6 +114,32 @@ extension Environment {
     package func onDamage(_ handler: @escaping @Sendable (BackendError) -> Void) {
         watch.handler.set(handler)
         MapFaults.report(in: generation)
+    }
+
+    /// The first damage that was met in the present file and is still there; nil if none is known.
+    package var damage: BackendError? {
+        watch.known.withLock { $0.other ?? $0.records.values.map(\.offset).min() }
+            .map { .corrupted(path: path, offset: $0) }
+    }
+
+    /// Whether all known damage lies in the `damagedRecords`.
+    package var isDamageConfined: Bool { watch.known.withLock { $0.other == nil } }
+
+    /// In the order of their keys.
+    package var damagedRecords: [DamagedRecord] {
+        watch.known.withLock { Array($0.records.values) }.sorted { $0.key.lexicographicallyPrecedes($1.key) }
+    }
+
+    /// Forgets the damaged records that have been deleted.
+    package func recheckDamage() throws(BackendError) {
+        let records = damagedRecords
+        if records.isEmpty { return }
+        let transaction = try read(.vital)
+        var cursor = try Cursor(transaction, .key)
+        for record in records {
+            do throws(BackendError) { _ = try cursor.value(of: record.key) } catch { continue }
+            watch.known.withLock { $0.records[record.key] = nil }
+        }
     }
 
     /// Reports that records which are sound contradict what the caller knows of them.

@@ -21,6 +21,8 @@ package final class Environment: Sendable {
         package var mapSize = 1 << 40
         /// For what is written from now on. Nil writes plain values.
         package var compression: ValueCompression?
+        /// Whether the index, compactions and the scrubber get past a `DamagedRecord`, as a member has to.
+        package var toleratesDamagedRecords = false
         package init(compression: ValueCompression? = nil) { self.compression = compression }
     }
 
@@ -64,7 +66,7 @@ package final class Environment: Sendable {
         try removeLeftovers(of: path)
         let saved = IndexFile.read(beside: path)
         let size = try FileCheck.check(path: path, readsBlocks: saved == nil)
-        let watch = DamageWatch(path: path)
+        let watch = DamageWatch(path: path, isTolerant: options.toleratesDamagedRecords)
         self.watch = watch
         current = Mutex(try Environment.openGeneration(path, lock, watch, cache, options, fileSize: size))
         indexFile.withLock { $0 = saved }
@@ -79,15 +81,17 @@ package final class Environment: Sendable {
     /// The member's reader table is used, so that pages being read are not reused, also by a member that
     /// starts meanwhile. Only where there is none (the database is a copy, or no member was ever started on
     /// it), or none that may be written, the file is read as it lies. Where no member runs it is walked first
-    /// like above.
-    package init(reading path: String) throws(BackendError) {
+    /// like above. On a full disk it is then read without the table too, because a write to its map would end
+    /// the process with SIGBUS where the file system copies on write.
+    package init(reading path: String, toleratesDamagedRecords: Bool = false) throws(BackendError) {
         self.path = path
         options = Options()
         lock = nil
         let size = try Environment.checkedSize(path)
         guard size > 0 else { throw .truncated(path: path, needed: 8192, size: 0) }
-        let isShared = unsafe access(path + "-lock", R_OK | W_OK) == 0
-        let watch = DamageWatch(path: path)
+        let mayShare = try ProcessLock.isHeld(database: path) || !isDiskFull(path)
+        let isShared = unsafe mayShare && access(path + "-lock", R_OK | W_OK) == 0
+        let watch = DamageWatch(path: path, isTolerant: toleratesDamagedRecords)
         self.watch = watch
         current = Mutex(
             try Generation(
@@ -243,7 +247,7 @@ package final class Environment: Sendable {
     ///
     /// Flush thread only, no write transaction open: commits wait for the copy; readers do not, each stays on
     /// the file it began on until it ends, and `HeldRecords` go on in the new one. After an error the old
-    /// file is in use.
+    /// file is in use, and after `unsettled` nothing may be written any more.
     ///
     /// All values are written as the options say. A tool does not know those of the member, and
     /// `keepsCompression` instead.
@@ -267,7 +271,7 @@ package final class Environment: Sendable {
     ///
     /// Order: the new file is renamed over `path` and its directory synced, then `swap` is called, and must
     /// call its argument once: what begins after that reads the new file, what began before stays on the
-    /// old one until it ends. After an error the old file is in use, though the new one may have its name.
+    /// old one until it ends. After an error the old file is in use; after `unsettled` it has no name.
     package func replace(
         with successor: consuming Successor, swap: (_ exchange: () -> Void) -> Void
     ) throws(BackendError) {
@@ -284,6 +288,7 @@ package final class Environment: Sendable {
         func exchange() { current.withLock { $0 = new } }
         swap { hasSameRecords ? exchange() : holds.leave(old, by: exchange) }
         MapFaults.follow(new)
+        watch.known.withLock { $0 = DamageWatch.Known() }
         old.retire()
         clearing.withLock { $0 = Clearing() }
         cache.markCold()

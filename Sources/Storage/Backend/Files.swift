@@ -33,11 +33,17 @@ func replaceFile(_ source: String, _ target: String) throws(BackendError) {
 
 /// Makes the names in the directory of `path` durable.
 func syncDirectory(of path: String) throws(BackendError) {
+    let descriptor = try openDirectory(of: path)
+    defer { close(descriptor) }
+    try makeDurable(descriptor, split(path).directory)
+}
+
+/// The caller closes the result.
+func openDirectory(of path: String) throws(BackendError) -> Int32 {
     let directory = split(path).directory
     let descriptor = unsafe open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
     guard descriptor >= 0 else { throw .system(call: "open", path: directory, errno: errno) }
-    defer { close(descriptor) }
-    try makeDurable(descriptor, directory)
+    return descriptor
 }
 
 /// fsync. A call that a signal broke off has not failed, and is made again.

@@ -130,6 +130,7 @@ package final class HeldRecords {
 extension ReadTransaction {
     borrowing func lastRevisionKey() throws(BackendError) -> [UInt8]? {
         var cursor = try Cursor(self, .key)
+        cursor.acceptsDamage = true
         return try unsafe cursor.last().map { unsafe Array($0.key) }
     }
 }

@@ -10,7 +10,7 @@ import Glibc
 package struct PageScan: ~Copyable {
     package let path: String
     package let size: Int
-    private let pageSize: Int
+    let pageSize: Int
     private let descriptor: Int32
 
     /// One record, and where it was found: `index` of 0...`indexLast` on its page, or in its block.
@@ -40,12 +40,14 @@ package struct PageScan: ~Copyable {
 
     deinit { close(descriptor) }
 
+    /// The numbers of all pages but the two meta pages.
+    var numbers: Range<Int> { 2..<max(size / pageSize, 2) }
+
     package typealias Body = (Place, _ key: [UInt8], _ value: [UInt8]) -> Void
 
     /// Calls `body` with each record that lies inside its page, and `report` with what does not. The arrays
     /// are copies.
     package func forEach(report: (BackendError) -> Void, _ body: Body) {
-        let numbers = 2..<max(size / pageSize, 2)
         var hasBlocks = false
         for number in numbers where !hasBlocks {
             forEach(onLeaf: page(number), number, isInlineOnly: true, report: { _ in }) { _, key, value in
@@ -71,12 +73,12 @@ package struct PageScan: ~Copyable {
     }
 
     /// Empty unless the page bears its number.
-    private func page(_ number: Int) -> [UInt8] {
+    func page(_ number: Int) -> [UInt8] {
         let page = Self.read(descriptor, at: number * pageSize, count: pageSize)
         return page.count == pageSize && page.number(0, 8) == number ? page : []
     }
 
-    private func forEach(
+    func forEach(
         onLeaf page: [UInt8], _ number: Int, isInlineOnly: Bool, report: (BackendError) -> Void, _ body: Body
     ) {
         // A leaf, perhaps one that its writer had not finished (dirty, loose).
@@ -130,7 +132,7 @@ package struct PageScan: ~Copyable {
     }
 
     /// Key and value of a node; nil where they reach out of their page, or its overflow page out of the file.
-    private func record(at start: Int, in page: [UInt8]) -> (key: [UInt8], value: [UInt8])? {
+    func record(at start: Int, in page: [UInt8]) -> (key: [UInt8], value: [UInt8])? {
         let node = unsafe page.withUnsafeBytes {
             unsafe TreeNode(at: start, in: $0, pageEnd: $0.count, isBranch: false)
         }
@@ -161,7 +163,7 @@ package struct PageScan: ~Copyable {
 
 extension [UInt8] {
     /// A little-endian number of up to eight bytes; one beyond Int.max becomes Int.max.
-    fileprivate func number(_ place: Int, _ size: Int) -> Int {
+    func number(_ place: Int, _ size: Int) -> Int {
         var value: UInt64 = 0
         for index in (0..<size).reversed() { value = value << 8 | UInt64(self[place + index]) }
         return Int(exactly: value) ?? .max

@@ -5,6 +5,7 @@ extension Environment {
     /// Verifies every record that exists now and is not deleted meanwhile. Returns false if it was given up.
     ///
     /// `goesOn` is told the bytes of each portion. No view is held while it runs, so it may pause for long.
+    /// Damaged records that the environment tolerates are not thrown; `damage` tells of them afterwards.
     package func scrub(goesOn: (Int) -> Bool) throws(BackendError) -> Bool {
         for bucket in Bucket.allCases where bucket != .key {
             guard goesOn(try sizeOfRecords(in: bucket)) else { return false }
@@ -18,6 +19,9 @@ extension Environment {
         }
         return true
     }
+
+    /// Reads all records at full speed, unless damage is known already.
+    package func verify() -> Bool { damage == nil && (try? scrub { _ in true }) == true && damage == nil }
 
     private func sizeOfRecords(in bucket: Bucket) throws(BackendError) -> Int {
         var size = 0
@@ -36,6 +40,7 @@ extension Environment {
         var prefetch = WalkPrefetch()
         unsafe start.withUnsafeBytes { unsafe prefetch.reached($0, in: transaction) }
         var cursor = try Cursor(transaction, .key)
+        cursor.acceptsDamage = true
         var found = try unsafe start.withBuffer { (key) throws(BackendError) in try unsafe cursor.seek(key) }
         var size = 0
         while let record = unsafe found, unsafe !end.lexicographicallyPrecedes(record.key) {

@@ -42,10 +42,17 @@ package struct Successor: ~Copyable {
 
     /// Renames the file over `target`; returns when that is durable.
     mutating func place(over target: String) throws(BackendError) {
+        // It is opened first, so that a lack of descriptors comes before the rename.
+        let directory = try openDirectory(of: target)
+        defer { close(directory) }
         try replaceFile(path, target)
         isPlaced = true
-        // The reader table follows its database; LMDB has it open and does not mind.
-        try replaceFile(path + "-lock", target + "-lock")
-        try syncDirectory(of: target)
+        do throws(BackendError) {
+            // The reader table follows its database; LMDB has it open and does not mind.
+            try replaceFile(path + "-lock", target + "-lock")
+            try makeDurable(directory, target)
+        } catch {
+            throw .unsettled(path: target, reason: error.description)
+        }
     }
 }

@@ -7,6 +7,7 @@ import CLZ4
     /// The dictionary, and behind it the last value.
     private var buffer = unsafe UnsafeMutableRawBufferPointer(start: nil, count: 0)
     private var dictionarySource: UnsafeRawPointer? = nil
+    private var held: Arena?
 
     deinit { unsafe buffer.deallocate() }
 
@@ -17,10 +18,7 @@ import CLZ4
         guard unsafe block.hasCompressedValue(index) else { return unsafe stored }
         let size = unsafe block.plainSize(ofValue: index)
         guard size <= ValueCompression.sizeMax else { return nil }
-        let dictionary = (0...index).first {
-            unsafe block.hasCompressedValue($0)
-                && block.plainSize(ofValue: $0) <= ValueCompression.dictionarySizeMax
-        }
+        let dictionary = unsafe block.dictionary(of: index)
         let start = dictionary.map { unsafe $0 == index ? 0 : block.plainSize(ofValue: $0) } ?? 0
         reserve(start + size)
         let source = unsafe dictionary.flatMap { unsafe block[$0].value.baseAddress }
@@ -34,6 +32,13 @@ import CLZ4
         return unsafe StoredRecord(key: stored.key, value: value, checksum: stored.checksum)
     }
 
+    /// A copy of the bytes that is valid until the next call.
+    func hold(_ bytes: [UInt8]) -> UnsafeRawBufferPointer {
+        let arena = Arena()
+        held = arena
+        return unsafe bytes.withUnsafeBytes { unsafe arena.copy($0) }
+    }
+
     private func reserve(_ size: Int) {
         guard unsafe size > buffer.count else { return }
         unsafe buffer.deallocate()
@@ -45,7 +50,8 @@ import CLZ4
     /// What the buffer has before `start` is the dictionary.
     private func expand(_ index: Int, of block: Block, at start: Int) -> Bool {
         let (stored, size) = unsafe (block[index].value, block.plainSize(ofValue: index))
-        guard stored.count < size, unsafe block.hasSoundSeal(index), let base = unsafe buffer.baseAddress
+        guard stored.count < size, unsafe block.sealDifference(index) == 0,
+            let base = unsafe buffer.baseAddress
         else { return false }
         let count = unsafe LZ4_decompress_safe_usingDict(
             stored.baseAddress, base + start, Int32(stored.count), Int32(size), base, Int32(start))

@@ -1,0 +1,46 @@
+import CLZ4
+
+/// A record of bucket `key` whose value fails its checksum, in a block whose head is sound.
+package struct DamagedRecord: Sendable {
+    package let key: [UInt8]
+    /// The best guess at the value. It may serve to tell which key is concerned, and no client may get it.
+    package let likelyValue: [UInt8]
+    package let offset: Int
+}
+
+extension Block {
+    /// The plain value of a damaged record, with a single flipped bit turned back.
+    ///
+    /// A checksum that has located a bit no longer proves the result. So this is never taken for sound.
+    func likelyValue(_ index: Int) -> [UInt8] {
+        let record = unsafe self[index]
+        guard unsafe hasCompressedValue(index) else {
+            let difference = unsafe record.checksum ^ StoredRecord.checksum(.key, record.key, record.value)
+            return unsafe Self.flippingBack(record.value, difference)
+        }
+        let difference = unsafe sealDifference(index)
+        let stored = unsafe Self.flippingBack(record.value, difference)
+        let dictionary = unsafe dictionary(of: index).flatMap { unsafe $0 < index ? likelyValue($0) : nil }
+        var plain = unsafe [UInt8](
+            repeating: 0, count: min(plainSize(ofValue: index), ValueCompression.sizeMax))
+        let sizes = (stored: Int32(stored.count), plain: Int32(plain.count))
+        // LZ4 checks all bounds, and leaves what it has expanded before an error.
+        unsafe LZ4_decompress_safe_usingDict(
+            stored, &plain, sizes.stored, sizes.plain, dictionary ?? [], Int32(dictionary?.count ?? 0))
+        return plain
+    }
+
+    /// `difference` is between the CRC-32C of something that ends with `bytes`, and the one that it should
+    /// have. One flipped bit gives a difference that depends only on its distance from the end.
+    private static func flippingBack(_ bytes: UnsafeRawBufferPointer, _ difference: UInt32) -> [UInt8] {
+        let polynomial: UInt32 = 0x82f6_3b78
+        var (bytes, effect) = (unsafe Array(bytes), UInt32(1))
+        for bit in (0..<8 * bytes.count).reversed() where difference != 0 {
+            effect = effect >> 1 ^ (effect & 1 == 1 ? polynomial : 0)
+            guard effect == difference else { continue }
+            bytes[bit / 8] ^= 1 << (bit % 8)
+            break
+        }
+        return bytes
+    }
+}
