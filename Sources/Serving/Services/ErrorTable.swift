@@ -42,6 +42,7 @@ extension GRPCStatus {
         case .futureRevision: (.outOfRange, "mvcc: required revision is a future revision")
         case .noSpace: (.resourceExhausted, "mvcc: database space exceeded")
         case .corruptCluster: (.dataLoss, "corrupt cluster")
+        case .damagedValue: (.dataLoss, "mvcc: the value of a key in the request is damaged")
         case .leaseNotFound: (.notFound, "requested lease not found")
         case .leaseExists: (.failedPrecondition, "lease already exists")
         case .leaseTTLTooLarge: (.outOfRange, "too large lease TTL")

@@ -17,7 +17,8 @@ package struct UnflushedWork: Equatable, Sendable {
 /// Decides when the database is written.
 ///
 /// The log has everything, so a flush only frees memory and shortens the next start. It costs two syncs and
-/// about ten pages however little it writes, and is therefore put off until enough waits.
+/// about ten pages however little it writes, and is therefore put off until enough waits. That does not hold
+/// where the database is the only second copy of a write.
 package struct FlushPolicy: Sendable {
     package enum Urgency: Int, Sendable {
         case later = 1
@@ -40,11 +41,11 @@ package struct FlushPolicy: Sendable {
         if interval > .zero { (shortDelay, longDelay) = (interval, interval) }
     }
 
-    package func urgency(of work: UnflushedWork) -> Urgency {
+    package func urgency(of work: UnflushedWork, isOnlySpare: Bool = false) -> Urgency {
         if work.isAwaited || work.bytes >= limits.flushDue || work.changes >= changesMax { return .now }
         let isWorthwhile =
             work.bytes >= limits.flushWorthwhile || max(work.changes, work.entries) >= worthwhileCount
-        return isWorthwhile || work.hasSettings ? .soon : .later
+        return isWorthwhile || work.hasSettings || isOnlySpare ? .soon : .later
     }
 
     /// The time from the oldest change that waits to its flush.

@@ -157,6 +157,10 @@ extension Flusher {
         report.deletedBytes = deletions.pages.bytes
         report.compactedPages = deletions.pages.count
         scan?.flushed()
+        // The hash of a compaction would include the likely value of a damaged record.
+        if keyspace.environment.damage != nil { keyspace.hashes.withLock { $0.forgetAll() } }
+        // After a failure the records stay listed until the next deletion.
+        try? keyspace.environment.recheckDamage()
         guard deletions.isAtEnd else { return }
         scan = nil
         report.endedCompaction = clock() - deletions.began
@@ -186,6 +190,7 @@ extension Flusher {
     ) throws(BackendError) -> (keys: [[UInt8]], count: Int) {
         let transaction = try keyspace.environment.read(.vital)
         var cursor = try Cursor(transaction, .key)
+        cursor.acceptsDamage = true
         var keys: [[UInt8]] = []
         keys.reserveCapacity(items.count)
         var deleted: [DeletedRecord] = []

@@ -15,4 +15,13 @@ package enum MVCCError: Error, Equatable {
     case damagedRecord(Revision)
     /// Bucket `key` has another number of records than the database says.
     case recordCount(found: Int, expected: Int)
+
+    /// Whether the file of the database is damaged.
+    package var isDamage: Bool {
+        switch self {
+        case .backend(let error): error.isDamage
+        case .damagedRecord, .recordCount: true
+        case .compacted, .futureRevision, .notInMemory: false
+        }
+    }
 }

@@ -36,27 +36,24 @@ import Backend
     }
 
     @inline(__always) mutating func find(_ match: Match) throws(MVCCError) -> UnsafeRawBufferPointer {
-        if try step(to: match.revision), unsafe lastRecord.count == match.size { return unsafe lastRecord }
+        if step(to: match.revision), unsafe lastRecord.count == match.size { return unsafe lastRecord }
         return try unsafe search(match)
     }
 
     /// Moves the cursor if the record is likely the next one in the database: keys written in order have
     /// their records in order. Returns whether it stands at the record.
-    @inline(__always) private mutating func step(to revision: Revision) throws(MVCCError) -> Bool {
+    @inline(__always) private mutating func step(to revision: Revision) -> Bool {
         let last = lastRevision
         guard
             revision.main == last.main + 1 && revision.sub == 0
                 || revision.main == last.main && revision.sub == last.sub + 1
         else { return revision == last }
         lastRevision = Revision(main: -1)
-        do throws(BackendError) {
-            guard let record = try unsafe cursor?.next(), unsafe RevisionKey(record.key)?.revision == revision
-            else { return false }
-            unsafe (lastRevision, lastRecord) = (revision, record.value)
-            return true
-        } catch {
-            throw .backend(error)
-        }
+        // The next record may be a damaged one that is not wanted. The search meets any error that matters.
+        guard let record = try? unsafe cursor?.next(), unsafe RevisionKey(record.key)?.revision == revision
+        else { return false }
+        unsafe (lastRevision, lastRecord) = (revision, record.value)
+        return true
     }
 
     @inline(never) private mutating func search(_ match: Match) throws(MVCCError) -> UnsafeRawBufferPointer {

@@ -18,6 +18,8 @@ package enum StoreError: Error, Hashable, CaseIterable, Sendable {
     case noSpace
     /// The CORRUPT alarm is active.
     case corruptCluster
+    /// A write depends on a value that is damaged on the disk of a sole member. etcd has no such error.
+    case damagedValue
 
     // Leases.
     case leaseNotFound

@@ -68,9 +68,9 @@ import Testing
         let member = try makeMemberWithLostRecord()
         let stream = try watch(member, "a")
         try member.put("a", "2")
-        #expect(member.status(stream)?.code == 2)
-        #expect(try member.responses(stream, WatchResponse.self).allSatisfy { $0.events.isEmpty })
-        #expect(count(member, .watch, .databaseFailed) == 1)
+        let responses = try member.responses(stream, WatchResponse.self)
+        #expect(responses.allSatisfy { $0.events.isEmpty })
+        #expect(responses.last?.canceled == true && responses.last?.compactRevision ?? 0 > 0)
         #expect(member.watcherCount == 0)
     }
 }

@@ -104,6 +104,7 @@ import Testing
         keyspace.put([1], [UInt8](repeating: 1, count: size))
         keyspace.enqueueFlush([BucketChange(bucket, key: [1], value: [2])], position: UInt64(entries))
         #expect(keyspace.flushDelay() == .milliseconds(delay))
+        #expect(FlushPolicy().urgency(of: try #require(keyspace.unflushedWork), isOnlySpare: true) == .soon)
         #expect(keyspace.flushDelay(FlushPolicy(interval: .milliseconds(7))) == .milliseconds(7))
         _ = try flusher.flush()
         #expect(keyspace.flushDelay() == nil && keyspace.unflushedBytes == 0)

@@ -2,6 +2,7 @@ import EtcdAPI
 import FoundationEssentials
 import HTTP
 import Invariants
+import MVCC
 import Scheduling
 import SwiftProtobuf
 
@@ -17,6 +18,12 @@ extension ClientsResponse {
         for report in reports { rows[report.name, default: ClientRow()].add(report) }
         let sorted = rows.values.sorted { ($0.weight, $0.total.seconds) > ($1.weight, $1.total.seconds) }
         clients = Array(sorted.prefix(ClientLedger.clientsMax))
+        damagedKeys = context.keyspace.damagedKeys.map { damaged in
+            .with {
+                ($0.key, $0.revision) = (Data(damaged.key ?? []), damaged.revision.main)
+                $0.isPresent = context.keyspace.isPresent(damaged)
+            }
+        }
     }
 }
 

@@ -19,6 +19,7 @@ struct RecordOutline {
         }
         var samples: [(main: Int64, key: [UInt8])] = []
         var cursor = try Cursor(transaction, .key)
+        cursor.acceptsDamage = true
         let wanted = parts * Limits.loadSamplesPerPart
         for number in 0..<wanted {
             // Products would overflow where revisions are large; shares of the way are exact enough.
@@ -40,6 +41,7 @@ struct RecordOutline {
         _ transaction: borrowing ReadTransaction
     ) throws(BackendError) -> (Int64, Int64)? {
         var cursor = try Cursor(transaction, .key)
+        cursor.acceptsDamage = true
         guard let first = try unsafe cursor.first(), let start = unsafe RevisionKey(first.key),
             let last = try unsafe cursor.last(), let end = unsafe RevisionKey(last.key)
         else { return nil }

@@ -81,6 +81,7 @@ final class RecordScan: Sendable {
         var (count, blanks, isDamaged) = (0, [Int64](), false)
         do throws(BackendError) {
             var cursor = try Cursor(transaction, .key)
+            cursor.acceptsDamage = true
             var found = try unsafe begin(&cursor, at: span.lowerBound)
             while let record = unsafe found {
                 guard let key = unsafe RevisionKey(record.key), key.revision.main >= 1,

@@ -140,7 +140,7 @@ extension WatchHub {
     /// synced watchers it goes on without those that are `lackingPairs`.
     func perform(_ scan: Scan, _ index: WatcherIndex) throws(MVCCError) -> ScanEnd {
         let workBefore = work
-        (missingPairs, lackingPairs) = (nil, [:])
+        (missingPairs, lackingPairs, damagedPair) = (nil, [:], nil)
         var gathering = Gathering()
         var main = scan.from - 1
         var (isWhole, isHeavy) = (true, false)
@@ -170,7 +170,7 @@ extension WatchHub {
         if let obstacle = missingPairs?.first ?? (isHeavy ? main : nil) {
             forget(gathering.touched)
             if isHeavy, main == scan.from { return .heavy }
-            if obstacle == scan.from { throw .notInMemory }
+            if obstacle == scan.from { throw damagedPair ?? .notInMemory }
             var shorter = scan
             shorter.through = obstacle - 1
             work = workBefore
@@ -272,7 +272,8 @@ extension WatchHub {
             // Bytes have no padding.
             return try unsafe reader.record(change.key.span.bytes, at: main - 1, use: .all)
         } catch {
-            notePreviousPair(unread: error, at: main)
+            if error.isDamage { damagedPair = error }
+            notePreviousPair(unread: error.isDamage ? .notInMemory : error, at: main)
             return nil
         }
     }

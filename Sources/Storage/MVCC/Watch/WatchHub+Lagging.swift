@@ -78,16 +78,32 @@ extension WatchHub {
     private func giveTurn(
         _ resumed: DrawnTurn?, above floor: WatchFloor, _ budget: inout Budget, into sink: any WatchSink
     ) throws(MVCCError) {
-        if survey != nil { return try continueSurvey(above: floor, budget) }
-        guard let turn = resumed ?? drawTurn(), let first = admit(turn, sink) else { return }
-        if isCompacted(first) {
-            endCompacted(first, sink)
-        } else if heavyReads[first.slot] != nil {
-            try readHeavy(first, above: floor, budget, into: sink)
-        } else if first.takesSlices {
-            beginSurvey(of: first.next, for: [first])
-        } else {
-            try readOn(from: first, above: floor, &budget, into: sink)
+        var readers = survey?.members ?? []
+        do throws(MVCCError) {
+            if survey != nil { return try continueSurvey(above: floor, budget) }
+            guard let turn = resumed ?? drawTurn(), let first = admit(turn, sink) else { return }
+            readers = [first]
+            if isCompacted(first) {
+                endCompacted(first, sink)
+            } else if heavyReads[first.slot] != nil {
+                try readHeavy(first, above: floor, budget, into: sink)
+            } else if first.takesSlices {
+                beginSurvey(of: first.next, for: [first])
+            } else {
+                try readOn(from: first, above: floor, &budget, into: sink)
+            }
+        } catch {
+            guard error.isDamage else { throw error }
+            endBeforeDamage(readers, sink)
+        }
+    }
+
+    /// Ends the watchers that need a damaged record, and no others. Their clients know how to go on without
+    /// compacted history.
+    private func endBeforeDamage(_ members: [Admitted], _ sink: any WatchSink) {
+        for member in members where live(member.turn.watcher) != nil {
+            cancel(member.turn.watcher)
+            sink.compacted(member.turn.watcher, compactRevision: nextRevision)
         }
     }
 
@@ -138,7 +154,8 @@ extension WatchHub {
             }
             // A compaction has come since the watcher was admitted. Its next turn ends it.
             if case .compacted = error { return }
-            throw error
+            guard error.isDamage else { throw error }
+            return endBeforeDamage(party.members.filter { lacksRecords($0, in: scan) }, sink)
         }
         switch end {
         case .replaced:

@@ -83,6 +83,8 @@ package final class WatchHub {
     /// How many such pairs the scan has not found in memory, and the revision that lacked the first. It goes
     /// on for a while, so that they are read side by side.
     var missingPairs: (count: Int, first: Int64)?
+    /// Set if one of them is damaged. It then counts as missing, so that only its watchers are concerned.
+    var damagedPair: MVCCError?
     /// The watchers that want those pairs, each with the last revision at which the scan has looked for one.
     var lackingPairs: [WatcherID: Int64] = [:]
     /// The synced watchers wait together only for the newest records, of which nobody knows the keys yet.

@@ -40,7 +40,8 @@ extension StateMachine {
         defer { selection.release() }
         if selection.matches.isEmpty { return .copied(nil) }
         let isQuick = !isDatabaseCold && Int(selection.matches[0].size) <= previousBytesMax
-        return isQuick ? .copied(try selection.record(0)) : .deferred
+        // A pair that cannot be read must fail only the response. A replay makes the write without it.
+        return (isQuick ? try? selection.record(0) : nil).map(Previous.copied) ?? .deferred
     }
 
     /// Puts a pair whose conditions were checked. `previous` is the stored pair, if it `keepsSome`.

@@ -149,7 +149,17 @@ package final class StateMachine {
         let isAwaited = boot.issued(request.id)
         // Neither changes anything. Only etcd proposes them, the second for its tests.
         if kind == .range || kind == .downgradeVersionTest { return nil }
-        var outcome = try apply(request, in: bytes, of: entry.index, isAwaited: isAwaited, at: now)
+        var outcome: Outcome?
+        let before = keyspace.currentRevision
+        do {
+            outcome = try apply(request, in: bytes, of: entry.index, isAwaited: isAwaited, at: now)
+        } catch {
+            // Any other member would apply the entry, so only a sole one may refuse it.
+            guard error.isDamage, keyspace.currentRevision == before, membership.members.count == 1 else {
+                throw error
+            }
+            outcome = .failure(.damagedValue)
+        }
         if outcome == nil, let plain = request.inPlainForm(bytes) {
             // The span does not outlive `plain`.
             outcome = try unsafe apply(

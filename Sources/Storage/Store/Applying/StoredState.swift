@@ -173,9 +173,14 @@ package struct StoredState: Sendable, Equatable {
         options.use = .leases
         let selection = try keyspace.beginWrite().select(.all, options: options)
         defer { selection.release() }
+        func attach(_ record: borrowing RawSpan) {
+            if let pair = StoredPair(record) { body(record.copied(pair.key), pair.lease) }
+        }
         for (position, match) in selection.matches.enumerated() where match.hasLease {
-            try selection.withRecord(position) { record in
-                if let pair = StoredPair(record) { body(record.copied(pair.key), pair.lease) }
+            do throws(MVCCError) { try selection.withRecord(position, attach) } catch {
+                // The key must still go with its lease.
+                guard let likely = keyspace.likelyRecord(of: match) else { throw error }
+                unsafe attach(likely.span.bytes)
             }
         }
     }

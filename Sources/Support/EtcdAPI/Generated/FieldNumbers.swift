@@ -830,6 +830,14 @@ extension ClientsResponse {
         package static let clients = 1
         package static let inflightBytes = 2
         package static let inflightBytesMax = 3
+        package static let damagedKeys = 4
+    }
+}
+extension DamagedKeyRow {
+    package enum Field {
+        package static let key = 1
+        package static let revision = 2
+        package static let isPresent = 3
     }
 }
 extension ClientRow {

@@ -516,13 +516,14 @@ extension Schema {
             Field(1, "clients", .message(126), isRepeated: true),
             Field(2, "inflight_bytes", .int64),
             Field(3, "inflight_bytes_max", .int64),
+            Field(4, "damaged_keys", .message(127), isRepeated: true),
         ]),
         Message("swiftetcd.PrefixesRequest", [
             Field(1, "prefix", .bytes),
             Field(2, "depth", .uint32),
         ]),
         Message("swiftetcd.PrefixesResponse", [
-            Field(1, "prefixes", .message(127), isRepeated: true),
+            Field(1, "prefixes", .message(128), isRepeated: true),
         ]),
         Message("etcdserverpb.RequestHeader", [
             Field(1, "ID", .uint64),
@@ -530,7 +531,7 @@ extension Schema {
             Field(3, "auth_revision", .uint64),
         ]),
         Message("etcdserverpb.LeaseCheckpointRequest", [
-            Field(1, "checkpoints", .message(128), isRepeated: true),
+            Field(1, "checkpoints", .message(129), isRepeated: true),
         ]),
         Message("etcdserverpb.InternalAuthenticateRequest", [
             Field(1, "name", .string),
@@ -542,7 +543,7 @@ extension Schema {
         ]),
         Message("membershippb.ClusterMemberAttrSetRequest", [
             Field(1, "member_ID", .uint64),
-            Field(2, "member_attributes", .message(129)),
+            Field(2, "member_attributes", .message(130)),
         ]),
         Message("membershippb.DowngradeInfoSetRequest", [
             Field(1, "enabled", .bool),
@@ -647,8 +648,13 @@ extension Schema {
             Field(4, "connections", .int64),
             Field(5, "watches", .int64),
             Field(6, "inflight_bytes", .int64),
-            Field(7, "per_second", .message(130)),
-            Field(8, "total", .message(130)),
+            Field(7, "per_second", .message(131)),
+            Field(8, "total", .message(131)),
+        ]),
+        Message("swiftetcd.DamagedKeyRow", [
+            Field(1, "key", .bytes),
+            Field(2, "revision", .int64),
+            Field(3, "is_present", .bool),
         ]),
         Message("swiftetcd.PrefixRow", [
             Field(1, "prefix", .bytes),

@@ -50,6 +50,27 @@ package nonisolated struct ClientsResponse: Sendable {
 
   package var inflightBytesMax: Int64 = 0
 
+  /// The records of the database that are known to be damaged, the oldest first.
+  package var damagedKeys: [DamagedKeyRow] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct DamagedKeyRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Empty if the key cannot be read.
+  package var key: Data = Data()
+
+  package var revision: Int64 = 0
+
+  /// False if a later write has replaced the value, so that a compaction can delete it.
+  package var isPresent: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -198,7 +219,7 @@ nonisolated extension ClientsRequest: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ClientsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ClientsResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}clients\0\u{3}inflight_bytes\0\u{3}inflight_bytes_max\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}clients\0\u{3}inflight_bytes\0\u{3}inflight_bytes_max\0\u{3}damaged_keys\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -209,6 +230,7 @@ nonisolated extension ClientsResponse: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.clients) }()
       case 2: try { try decoder.decodeSingularInt64Field(value: &self.inflightBytes) }()
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.inflightBytesMax) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.damagedKeys) }()
       default: break
       }
     }
@@ -224,6 +246,9 @@ nonisolated extension ClientsResponse: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if self.inflightBytesMax != 0 {
       try visitor.visitSingularInt64Field(value: self.inflightBytesMax, fieldNumber: 3)
     }
+    if !self.damagedKeys.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.damagedKeys, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -231,6 +256,47 @@ nonisolated extension ClientsResponse: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.clients != rhs.clients {return false}
     if lhs.inflightBytes != rhs.inflightBytes {return false}
     if lhs.inflightBytesMax != rhs.inflightBytesMax {return false}
+    if lhs.damagedKeys != rhs.damagedKeys {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension DamagedKeyRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DamagedKeyRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}revision\0\u{3}is_present\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.key) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.revision) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.isPresent) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.key.isEmpty {
+      try visitor.visitSingularBytesField(value: self.key, fieldNumber: 1)
+    }
+    if self.revision != 0 {
+      try visitor.visitSingularInt64Field(value: self.revision, fieldNumber: 2)
+    }
+    if self.isPresent != false {
+      try visitor.visitSingularBoolField(value: self.isPresent, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: DamagedKeyRow, rhs: DamagedKeyRow) -> Bool {
+    if lhs.key != rhs.key {return false}
+    if lhs.revision != rhs.revision {return false}
+    if lhs.isPresent != rhs.isPresent {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
