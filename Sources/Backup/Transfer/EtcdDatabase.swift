@@ -11,7 +11,7 @@ package struct EtcdDatabase {
     /// only, so that leases, members and alarms of a few later entries may be in it, too; they are applied
     /// again.
     package let consistentIndex: LogIndex
-    let members: [ClusterMember]
+    package let members: [ClusterMember]
     private(set) var removed: [MemberID] = []
     /// Those that this server has written before it was reverted. etcd leaves the values as they are.
     private(set) var forcedRemovals: [MemberID: ForcedRemoval] = [:]

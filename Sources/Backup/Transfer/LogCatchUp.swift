@@ -5,16 +5,21 @@ import Pacing
 import Raft
 import Store
 
-/// Applies what the WAL beside a database has committed and the database does not hold yet. A member that was
+/// Applies what the WAL beside a database has and the database does not hold yet. A member that was
 /// killed leaves its database behind its WAL, by default up to 5 s (`FlushPolicy`).
 enum LogCatchUp {
     private static let batchMax = 1000
 
-    /// Brings the database of `environment`, a copy of the one in `wal`'s data directory, up to what the log
-    /// has committed. Answers how many entries it applied. The log is only read; a torn tail ends it.
+    /// Without its WAL a database may lack the last writes, and nothing would tell.
+    static func requireLog(in wal: String, of directory: String) throws(TransferError) {
+        guard (try? DurableLog.exists(in: wal)) == true else { throw .noLog(wal: wal, directory: directory) }
+    }
+
+    /// Brings the database of `environment`, a copy of the one in `wal`'s data directory, up to the end of
+    /// the log. Answers how many entries it applied. The log is only read; a torn tail ends it.
     ///
-    /// The commit index on disk lags behind what was answered. A member that is the only voter has committed
-    /// everything in its log; of others no more is known than the commit index says.
+    /// The commit index on disk lags behind what was answered, so the entries behind it count too, as they do
+    /// for --force-new-cluster. A request that was not answered may take effect in any case.
     static func run(_ environment: Environment, wal: String) throws(TransferError) -> Int {
         let (audit, state) = (try sum(of: wal), try storedState(environment))
         let applied = state.consistentIndex
@@ -22,21 +27,12 @@ enum LogCatchUp {
         guard first <= applied + 1 else {
             throw .logDoesNotReach(directory: wal, index: applied.rawValue)
         }
-        // etcd before 3.5 stores members only; an empty database learns them from the log.
-        var voters = Set(
-            state.configuration?.voters ?? state.members.filter { !$0.isLearner }.map(\.id))
-        var isAlone = voters.count == 1
         var machine = try CatchUpMachine(environment, state)
         var reader = try journal { () throws(JournalError) in try LogReader(in: wal) }
         var (batch, count) = ([Entry](), 0)
         while applied + UInt64(count) < audit.last.index, let entry = try next(&reader, audit, first: first) {
             if entry.index <= applied { continue }
-            if entry.kind != .normal {
-                apply(entry, to: &voters)
-                isAlone = voters.count == 1 && entry.index <= audit.state.commit
-            }
-            guard isAlone || entry.index <= audit.state.commit else { break }
-            batch.append(entry)
+            batch.append(settled(entry, commit: audit.state.commit))
             count += 1
             if batch.count == batchMax {
                 try machine.apply(batch)
@@ -48,18 +44,9 @@ enum LogCatchUp {
         return count
     }
 
-    /// What a change of the configuration makes of the voters.
-    private static func apply(_ entry: Entry, to voters: inout Set<MemberID>) {
-        // The span ends with the call.
-        guard let change = unsafe try? ConfigurationEntry(decoding: entry.data.span.bytes, kind: entry.kind)
-        else { return }
-        for step in change.change.steps {
-            switch step.kind {
-            case .addNode: voters.insert(step.member)
-            case .removeNode, .addLearnerNode: voters.remove(step.member)
-            case .updateNode: break
-            }
-        }
+    /// The entry, or an empty one for a change of the members that may never be committed.
+    static func settled(_ entry: Entry, commit: LogIndex) -> Entry {
+        entry.kind == .normal || entry.index <= commit ? entry : Entry(id: entry.id, data: [])
     }
 
     /// The next entry that stands.

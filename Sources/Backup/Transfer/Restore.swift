@@ -79,9 +79,6 @@ package struct Restore {
     private let plan: RestorePlan
     private let progress: (UInt64) -> Void
 
-    /// More elections than a cluster holds between a backup and its end.
-    private static let termBump: UInt64 = 1_000_000
-
     package init(_ plan: RestorePlan, progress: @escaping (UInt64) -> Void = { _ in }) {
         invariant(
             plan.members.contains { $0.id == plan.localID },
@@ -101,7 +98,7 @@ package struct Restore {
         var report = RestoreReport()
         let environment = try fittingVolume { (restore) throws(TransferError) in
             let environment = try restore.writeDatabase(&report)
-            if isDirectory(plan.source), isDirectory(plan.source + "/member/wal") {
+            if isDirectory(plan.source), Catalog.of(plan.source) == nil {
                 report.caughtUp = try LogCatchUp.run(environment, wal: plan.source + "/member/wal")
             }
             return environment
@@ -156,11 +153,10 @@ package struct Restore {
         try writeLog(position, in: term, clusterID: report.clusterID)
     }
 
-    /// Clients that must not meet a revision again must not meet a term again either: Patroni takes a lower
-    /// one for a stale member. The entries keep term 1, so that they are those of etcd's restore.
+    /// The entries keep term 1, so that they are those of etcd's restore.
     private func firstTerm(after environment: Environment) throws(TransferError) -> Term {
         guard plan.bumpRevision != nil else { return Term(1) }
-        return Term(try storedState(environment).consistentTerm.rawValue + Self.termBump)
+        return RevisionBump.term(after: try storedState(environment).consistentTerm)
     }
 
     /// Nothing is made before the source is verified.
@@ -219,6 +215,7 @@ package struct Restore {
         let (source, wal) = (
             try StateSource(path: plan.source + "/member/snap/db"), plan.source + "/member/wal"
         )
+        try LogCatchUp.requireLog(in: wal, of: plan.source)
         if let state = try source.environment.map(storedState),
             let log = try? LogOutline(of: wal, noting: state.lastRequest?.id.index),
             state.contradicts(log.noted, commit: log.state.commit)
@@ -233,7 +230,7 @@ package struct Restore {
         let position = SnapshotMetadata(
             id: EntryID(term: Term(1), index: LogIndex(UInt64(plan.members.count))),
             configuration: ConfigurationState(voters: plan.members.map(\.id)))
-        let bump: EtcdRevisionKey? =
+        let bump: Int64? =
             if let amount = plan.bumpRevision { try bumped(environment, by: amount) } else { nil }
         var stale: [(Bucket, [UInt8])] = []
         do throws(BackendError) {
@@ -260,11 +257,7 @@ package struct Restore {
             let stamp = HistoryStamp(
                 index: index, term: 1, data: plan.entries[plan.members.count - 1].data, lineage: .restored)
             try transaction.put(.meta, MetaKey.stamp, stamp.record(at: index))
-            if let bump {
-                // Without key or value, as etcd leaves it there: HashKV includes it.
-                try transaction.put(.key, bump.storedBytes, [])
-                try transaction.put(.meta, Array("scheduledCompactRev".utf8), bump.etcdBytes)
-            }
+            if let bump { try RevisionBump.write(bump, to: &transaction) }
             try transaction.commit()
         } catch {
             throw .backend(error)
@@ -273,10 +266,9 @@ package struct Restore {
     }
 
     /// The new revision. A compaction is scheduled at it, and the next start of the member ends that.
-    private func bumped(_ environment: Environment, by amount: Int64) throws(TransferError) -> EtcdRevisionKey
-    {
+    private func bumped(_ environment: Environment, by amount: Int64) throws(TransferError) -> Int64 {
         let keyspace = try onKeyspace { () throws(MVCCError) in try Keyspace(environment: environment) }
-        return EtcdRevisionKey(main: keyspace.currentRevision + amount)
+        return keyspace.currentRevision + amount
     }
 
     private func writeSnapshot(_ environment: Environment, _ position: SnapshotMetadata) throws(TransferError)
@@ -336,7 +328,7 @@ private func isEmptyOrAbsent(_ path: String) -> Bool {
 }
 
 /// Makes a directory (0700) and those above it that are missing.
-private func makeDirectory(_ path: String) throws(TransferError) {
+package func makeDirectory(_ path: String) throws(TransferError) {
     if isDirectory(path) { return }
     // This also bounds the recursion.
     guard path.utf8.count < PATH_MAX else { throw .system(call: "mkdir", path: path, errno: ENAMETOOLONG) }

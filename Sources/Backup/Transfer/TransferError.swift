@@ -27,6 +27,8 @@ package enum TransferError: Error, Sendable {
     case hashMismatch(expected: [UInt8], found: [UInt8])
     case directoryNotEmpty(String)
     case logDirectoryExists(String)
+    case noLog(wal: String, directory: String)
+    case nothingToSalvage(path: String)
     /// The log beside a database ends before, or begins behind, what the database says of itself.
     case logDoesNotReach(directory: String, index: UInt64)
     /// The log holds a request that the target version does not know.
@@ -73,6 +75,12 @@ extension TransferError: CustomStringConvertible {
             "expected sha256 \(goList(expected)), got \(goList(found))"
         case .directoryNotEmpty(let path): "data-dir \"\(path)\" not empty or could not be read"
         case .logDirectoryExists(let path): "wal-dir \"\(path)\" exists"
+        case .noLog(let wal, let directory):
+            "there is no WAL in \(wal), so the last writes could be missing. If the member has a "
+                + "--wal-dir, give it to `etcdutl snapshot export`. If the WAL is lost, name the database: "
+                + StateSource.databasePath(directory)
+        case .nothingToSalvage(let path):
+            "\(path) has no readable list of the buckets of this server's database"
         case .logDoesNotReach(let directory, let index):
             "the WAL in \(directory) does not continue the database, which is at index \(index)"
         case .aheadOfLog(let path, let index, let end):
@@ -96,6 +104,17 @@ extension TransferError: CustomStringConvertible {
                 + "\(ClusterVersion.newest.shortText): start etcd again, and lower the version of the "
                 + "cluster with `etcdctl downgrade enable`"
         case .notOurs(let path): "\(path) is the database of a real etcd: restore it first"
+        }
+    }
+}
+
+extension TransferError {
+    /// Whether a database of this server is damaged, so that a salvage could save a part of it.
+    package var isDamage: Bool {
+        switch self {
+        case .backend(let error), .state(.backend(let error)): error.isDamage
+        case .keyspace(let error): error.isDamage
+        default: false
         }
     }
 }

@@ -3,8 +3,8 @@ import Backend
 import Glibc
 import MVCC
 
-/// A state that is complete: a file as it is, or of a data directory the database with everything its log has
-/// committed.
+/// A state that is complete: a file as it is, or of a data directory the database with the entries of its
+/// log.
 package final class WorkingState {
     package let source: StateSource
     /// Entries that were applied to get there.
@@ -25,12 +25,23 @@ package final class WorkingState {
         guard isDirectory(path) else { return WorkingState(try StateSource(path: path)) }
         let source = try StateSource(path: path + "/member/snap/db")
         let log = wal ?? path + "/member/wal"
-        guard isDirectory(log) else { return WorkingState(source) }
+        try LogCatchUp.requireLog(in: log, of: path)
         let temporary = try TemporaryDirectory(in: scratch)
         try DatabaseLoad.run(source, to: temporary.database, progress: progress)
         let environment = try backend { () throws(BackendError) in try Environment(path: temporary.database) }
         let count = try LogCatchUp.run(environment, wal: log)
         return WorkingState(StateSource(environment), caughtUp: count, temporary: temporary)
+    }
+
+    /// All that can still be read of a data directory or a database of this server, and a sentence for each
+    /// thing that is lost.
+    package static func salvage(
+        _ path: String, wal: String?, scratch: String
+    ) throws(TransferError) -> (state: WorkingState, losses: [String]) {
+        let temporary = try TemporaryDirectory(in: scratch)
+        var salvage = Salvage(of: path, wal: wal)
+        let environment = try salvage.run(into: temporary.database)
+        return (WorkingState(StateSource(environment), temporary: temporary), salvage.losses)
     }
 
     /// As `replay`, for a caller that reads only keys. Their index lies in files too, so no member may run in

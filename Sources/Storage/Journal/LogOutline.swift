@@ -112,8 +112,9 @@ package struct LogOutline: Sendable {
     /// index 0, whether the log alone does.
     package func completes(_ index: LogIndex) -> Bool {
         // A log is read from a recorded snapshot on. In a new log that is {0, 0}.
-        index >= foundation && index <= last.index
-            && snapshots.contains { $0.id.index >= firstIndex && $0.id.index <= index }
+        let span = LogSpan(first: firstIndex, foundation: foundation)
+        return index <= last.index
+            && snapshots.contains { $0.id.index <= index && span.continues($0.id.index) }
     }
 
     /// The newest snapshot that was not made from this log: the leader sent it, or a restore wrote it before
@@ -124,4 +125,18 @@ package struct LogOutline: Sendable {
         }
         return foreign.max() ?? LogIndex(0)
     }
+}
+
+/// Where a log begins. A start and a running member both judge by it which states the log continues.
+package struct LogSpan {
+    private let first: LogIndex
+    private let foundation: LogIndex
+
+    /// `first` is in the name of the oldest segment. See `LogOutline.foundation` for the other.
+    package init(first: LogIndex, foundation: LogIndex) {
+        (self.first, self.foundation) = (first, foundation)
+    }
+
+    /// Whether the log has every entry behind a snapshot that it has recorded. Index 0 is the empty state.
+    package func continues(_ snapshot: LogIndex) -> Bool { snapshot >= max(first, foundation) }
 }

@@ -17,6 +17,10 @@ package struct LogSalvage {
     package private(set) var last = EntryID.zero
     /// The entry that was written last at the index that the caller has asked for.
     package private(set) var noted: EntryPrint?
+    /// The last entry that the log had synced, if its `SyncMark` tells that.
+    package let synced: LogIndex?
+    /// Whether that mark proves that the log has lost its end.
+    package private(set) var isCut = false
 
     private let base: EntryID
     private let notedIndex: LogIndex?
@@ -43,6 +47,7 @@ package struct LogSalvage {
         notedIndex = index
         let names = (try? DurableLog.segmentNames(in: directory, disk: disk)) ?? []
         let mark = SyncMark.read(in: directory, disk: disk)
+        synced = mark?.last
         certainty.hasLast = names.first?.sequence == 0
         certainty.isGarbled = names.isEmpty
         var checksum: UInt32 = 0
@@ -63,6 +68,11 @@ package struct LogSalvage {
     /// Nil if the end of the log is not certain.
     package var promises: Promises? {
         guard certainty.hasEnd, certainty.hasState, certainty.hasLast else { return nil }
+        return promises(through: last)
+    }
+
+    /// What the log would have promised if it had ended with this entry.
+    package func promises(through last: EntryID) -> Promises {
         // A crash may have come between entries and the hard state of their term (`Origin`).
         let term = max(state.term, last.term)
         return Promises(term: term, vote: term == state.term ? state.vote : nil, last: last)
@@ -100,6 +110,7 @@ package struct LogSalvage {
             }
             // Sound records behind the end of all that was synced are the rest of a torn write.
             let shortfall = mark?.evidence(sequence: name.sequence, offset: reader.offset, size: reader.size)
+            isCut = shortfall != nil
             if shortfall == nil, last.index >= base.index, previous != nil, previous != .checksum {
                 return certainty.hasEnd = true
             }

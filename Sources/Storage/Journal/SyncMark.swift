@@ -1,3 +1,5 @@
+import Raft
+
 /// How far a log has been synced at least, as the file `synced` beside its segments tells.
 ///
 /// A log that has lost its end looks like one that a crash has interrupted, although the lost records may
@@ -6,11 +8,12 @@
 /// the time of a save. So after the end of a process it is exact. After a loss of power `end` may be old, but
 /// a segment that is missing or cut short still shows.
 ///
-/// The file has the three numbers and their CRC-32C, each in eight little-endian bytes. A file that is
-/// missing or damaged proves nothing.
+/// The file has the three numbers and their CRC-32C, each in eight little-endian bytes. `last` follows, with
+/// the CRC-32C of all four numbers; earlier releases leave these two as they are. A file that is missing or
+/// damaged proves nothing.
 struct SyncMark {
     static let fileName = "synced"
-    private static let fileSize = 32
+    private static let fileSize = 48
 
     /// The sequence number of the last segment.
     var sequence: UInt64
@@ -18,6 +21,8 @@ struct SyncMark {
     var reserved: UInt64
     /// The offset behind the last record that was synced.
     var end: UInt64
+    /// The index of the last entry up to there. Nil if an earlier release has written the mark.
+    var last: LogIndex?
 
     static func read(in directory: String, disk: any Disk) -> SyncMark? {
         guard let file = try? disk.open(joined(directory, fileName), .read) else { return nil }
@@ -25,19 +30,27 @@ struct SyncMark {
         var bytes: [UInt8] = []
         try? disk.read(file, at: 0, count: fileSize, into: &bytes)
         // The spans do not outlive the bytes.
-        guard bytes.count == fileSize,
-            unsafe bytes.span.bytes.littleEndianWord(at: 24)
-                == UInt64(crc32c(0, bytes.span.bytes.extracting(first: 24)))
-        else { return nil }
-        let words = (0..<3).map { unsafe bytes.span.bytes.littleEndianWord(at: 8 * $0) }
-        return SyncMark(sequence: words[0], reserved: words[1], end: words[2])
+        let words = (0..<bytes.count / 8).map { unsafe bytes.span.bytes.littleEndianWord(at: 8 * $0) }
+        guard words.count >= 4, unsafe words[3] == crc32c(0, bytes.span.bytes.extracting(first: 24)) else {
+            return nil
+        }
+        let hasLast =
+            unsafe words.count == 6
+            && words[5] == crc32c(UInt32(words[3]), bytes.span.bytes.extracting(32..<40))
+        return SyncMark(
+            sequence: words[0], reserved: words[1], end: words[2], last: hasLast ? LogIndex(words[4]) : nil)
     }
 
     func write(to file: OpenFile, disk: any Disk) throws(DiskError) {
-        var words: [4 of UInt64] = [sequence.littleEndian, reserved.littleEndian, end.littleEndian, 0]
+        var words: [6 of UInt64] = [
+            sequence.littleEndian, reserved.littleEndian, end.littleEndian, 0,
+            last?.rawValue.littleEndian ?? 0, 0,
+        ]
         // The spans do not outlive the words.
         let checksum = unsafe crc32c(0, words.span.bytes.extracting(first: 24))
         words[3] = UInt64(checksum).littleEndian
+        let second = unsafe crc32c(checksum, words.span.bytes.extracting(32..<40))
+        words[5] = UInt64(second).littleEndian
         try unsafe disk.write(file, at: 0, words.span.bytes)
     }
 
@@ -112,7 +125,7 @@ extension DurableLog {
         // The segment is truncated when the next one begins, but not below the nominal size.
         mark = SyncMark(
             sequence: segments[segments.count - 1].name.sequence,
-            reserved: min(try disk.size(tail), options.segmentSize), end: buffer.end)
+            reserved: min(try disk.size(tail), options.segmentSize), end: buffer.end, last: lastIndex)
         try mark.write(to: markFile, disk: disk)
         try disk.sync(markFile)
     }
@@ -121,6 +134,7 @@ extension DurableLog {
     mutating func markSync() throws(DiskError) {
         guard let markFile else { return }
         mark.end = buffer.end
+        mark.last = lastIndex
         try mark.write(to: markFile, disk: disk)
     }
 }

@@ -52,7 +52,9 @@ struct CommonOptions: ParsableArguments {
         while true {
             do throws(E) { return try body() } catch {
                 guard isLocked(error), wait == 0 || ContinuousClock.now < end else {
-                    throw Failure("\(error)")
+                    let isDamage = (error as? TransferError)?.isDamage == true
+                    let remedy = ". `etcdutl snapshot export --salvage` saves all that can be read"
+                    throw Failure("\(error)" + (isDamage ? remedy : ""))
                 }
                 // Nothing is waited for but the time.
                 poll(nil, 0, 100)

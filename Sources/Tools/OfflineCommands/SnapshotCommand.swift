@@ -152,7 +152,7 @@ struct RestoreCommand: ParsableCommand {
 struct SaveFromDataDirectory: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "save-from-data-dir",
-        abstract: "Makes a snapshot of a data directory, with everything its WAL has committed.")
+        abstract: "Makes a snapshot of a data directory, with the writes that only its WAL has.")
 
     @OptionGroup var common: CommonOptions
     @Option(name: .customLong("data-dir"), help: "Data directory of this server or of a real etcd.")
@@ -172,6 +172,10 @@ struct Export: ParsableCommand {
     @OptionGroup var common: CommonOptions
     @Option(help: "bbolt.")
     var format: String = "bbolt"
+    @Option(name: .customLong("wal-dir"), help: "Where the WAL is; <data-dir>/member/wal if not given.")
+    var walDirectory: String?
+    @Flag(help: "Saves all that can be read of a damaged member, and lists what is lost.")
+    var salvage = false
     @Argument(help: "A .snap file, a database, a snapshot or a data directory.")
     var source: String
     @Argument(help: "The file to make.")
@@ -181,16 +185,32 @@ struct Export: ParsableCommand {
         if format != "bbolt" { throw ValidationError("format is bbolt.") }
     }
 
-    func run() throws { try export(source, wal: nil, to: file, common) }
+    func run() throws {
+        // Only this server's database has checksums, by which sound records can be told from damaged ones.
+        let isOfEtcd = (try? StateSource.kind(of: databasePath(source))).map { $0 != .database } ?? false
+        guard salvage, !isOfEtcd else {
+            return try export(salvage ? databasePath(source) : source, wal: walDirectory, to: file, common)
+        }
+        let losses = try common.transferring { () throws(TransferError) in
+            let (state, losses) = try WorkingState.salvage(
+                source, wal: walDirectory, scratch: folder(of: file))
+            _ = try SnapshotExport.run(state.source, to: file)
+            return losses
+        }
+        let output = Output.standard()
+        for loss in losses { output.line("lost: \(loss)") }
+        output.line(
+            losses.isEmpty ? "Nothing is lost." : "The revision is raised, and the history compacted.")
+        output.line("Snapshot saved at \(file)")
+    }
 }
 
 private func export(_ source: String, wal: String?, to file: String, _ common: CommonOptions) throws {
     try common.transferring { () throws(TransferError) in
-        let scratch = file.lastIndex(of: "/").map { String(file[..<$0]) } ?? "."
         let size = try StateSource(path: databasePath(source)).size
         let reading = ProgressBar("reading", total: size, isQuiet: common.quiet)
         let state = try WorkingState.open(
-            source, wal: wal, scratch: scratch.isEmpty ? "/" : scratch, progress: reading.update)
+            source, wal: wal, scratch: folder(of: file), progress: reading.update)
         reading.finish()
         let bar = ProgressBar("writing", total: 2 * size, isQuiet: common.quiet)
         _ = try SnapshotExport.run(state.source, to: file, progress: bar.update)
@@ -199,6 +219,8 @@ private func export(_ source: String, wal: String?, to file: String, _ common: C
     }
     Output.standard().line("Snapshot saved at \(file)")
 }
+
+private func folder(of file: String) -> String { file.lastIndex(of: "/").map { String(file[...$0]) } ?? "." }
 
 /// The database of a data directory, or the file itself.
 func databasePath(_ path: String) -> String { StateSource.databasePath(path) }
