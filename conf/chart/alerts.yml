@@ -75,6 +75,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has found damage on its disk"
+      - alert: EtcdDataLost
+        expr: >
+          etcd_disk_damaged_records{job=~".*etcd.*"} > 0
+          or etcd_server_has_lost_writes{job=~".*etcd.*"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has lost data for good; etcdctl doctor says which"
       - alert: EtcdArchive
         expr: etcd_archive_failing{job=~".*etcd.*"} == 1 or etcd_archive_lag_seconds{job=~".*etcd.*"} > 60
         for: 5m

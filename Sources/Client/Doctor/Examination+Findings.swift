@@ -57,7 +57,7 @@ extension Examination {
                     name, "is a learner that has caught up, and has no vote",
                     next: etcdctl("member promote \(String(member.id, radix: 16))")))
         }
-        findings += memory(etcdctl)
+        findings += lostData(etcdctl) + memory(etcdctl)
         return findings + volume() + disk() + overload(etcdctl) + files() + certificates() + elections()
             + carelessClients(etcdctl) + archive() + damage()
     }

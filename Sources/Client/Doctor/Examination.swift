@@ -23,6 +23,8 @@ struct Examination: Sendable {
     var metrics = Metrics("")
     /// The busiest first. Empty for a member of etcd, and for a user who is not root.
     var clients: [ClientRow] = []
+    /// Empty in the same cases.
+    var damagedKeys: [DamagedKeyRow] = []
     /// How far its clock is before ours, in seconds; the page says whole ones.
     var clock: Double?
 
@@ -116,7 +118,7 @@ extension Examination {
             }
             status = answer
             if let usage: ClientsResponse = try? await client.ask(.clients, ClientsRequest()) {
-                clients = usage.clients
+                (clients, damagedKeys) = (usage.clients, usage.damagedKeys)
             }
         } catch {
             (obstacle, failure) = (Obstacle(error), error.cause)

@@ -50,7 +50,7 @@ extension FlagTable {
             "How bbolt lists its free pages.", experimental: true, idle: "the database is not bbolt"),
         Flag(
             "backend-batch-interval", .duration(\.configuration.storage.batchInterval),
-            "Longest time between two commits of the database (0: 100ms under load, else 5s)."),
+            "Longest time between two commits of the database (0: 100ms, or 5s if one of three is quiet)."),
         Flag(
             "backend-batch-limit", .integer(\.configuration.storage.batchLimit),
             "Changes after which the database is committed (0: 10000)."),

@@ -144,6 +144,9 @@ package final class MemberStatus: Sendable {
 
     func publish(checkpoint: LogIndex) { state.withLock { $0.checkpoint = checkpoint } }
 
+    /// The last snapshot that was not made from the entries of this member's WAL.
+    var foundation: LogIndex { state.withLock { $0.restoreIndex } }
+
     /// Has to be called before the WAL records a snapshot from the leader.
     func beginRestore(to index: LogIndex) { state.withLock { $0.restoreIndex = index } }
 

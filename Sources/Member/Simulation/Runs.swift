@@ -8,6 +8,11 @@ package enum Runs {
         let cluster = try Cluster(Scenario(seed: seed), trace: Trace(trace))
         return cluster.run()
     }
+
+    /// Runs the `DamageDrill` of a seed, and returns what went wrong.
+    package static func damageDrill(seed: UInt64, trace: ((String) -> Void)? = nil) throws -> String? {
+        try DamageDrill(seed: seed, trace: Trace(trace)).run()
+    }
 }
 
 extension RunReport {

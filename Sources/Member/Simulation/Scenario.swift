@@ -90,6 +90,8 @@ struct Scenario {
     var lasting: LastingScenario?
     var liveness: LivenessScenario?
     var isDrill = false
+    /// Whether values have to stand in the files as they were written, so that a checker finds them there.
+    var isSearchable = false
     /// Whether `Ageing` takes the place of the faults.
     var isOld = false
 

@@ -2,11 +2,14 @@ import ArgumentParser
 import Glibc
 import Simulation
 
-/// Runs every sequence of an operator's steps, the short ones first.
+/// Runs every sequence of an operator's steps, the short ones first, and then drills with damage.
 struct Exploration {
     /// Leaves out the drills that neither begin with this text nor lead to it.
     let prefix: String
     let traces: Bool
+
+    /// For drills of one step. It grows with the square of their length.
+    private static let damageDrillCount = 25
 
     /// Throws `ExitCode.failure` after the first length at which a drill fails.
     func run(stepsMax: Int) throws {
@@ -32,5 +35,21 @@ struct Exploration {
             )
             fflush(nil)
         }
+        try runDamageDrills(count: Self.damageDrillCount * stepsMax * stepsMax)
+    }
+
+    private func runDamageDrills(count: Int) throws {
+        let seeds = stride(from: 1, through: UInt64(count), by: 1).filter {
+            ["", "damage", "damage \($0)"].contains(prefix)
+        }
+        for seed in seeds {
+            guard let violation = try Runs.damageDrill(seed: seed, trace: traces ? { print($0) } : nil) else {
+                continue
+            }
+            print("drill damage \(seed) FAILS: \(violation)")
+            print("again: sim --drills 9 --only 'damage \(seed)' --trace")
+            throw ExitCode.failure
+        }
+        print("\(seeds.count) drills with damage pass")
     }
 }

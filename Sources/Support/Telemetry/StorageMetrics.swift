@@ -11,6 +11,7 @@ package struct DiskMetrics: Sendable {
     package let databaseBytes: ComputedGauge
     package let databaseBytesInUse: ComputedGauge
     package let databaseFileBytes: ComputedGauge
+    package let damagedRecords: ComputedGauge
     package let compressibleShare: ComputedGauge
     package let openReadTransactions: ComputedGauge
     package let databaseReads: Counter
@@ -51,6 +52,8 @@ package struct DiskMetrics: Sendable {
             "etcd_mvcc_db_total_size_in_use_in_bytes", "Bytes of the database that hold data.")
         databaseFileBytes = r.computed(
             "etcd_mvcc_db_file_size_in_bytes", "Size of the database file, after --storage-compression.")
+        damagedRecords = r.computed(
+            "etcd_disk_damaged_records", "Damaged records in the database that the member could not repair.")
         compressibleShare = r.computed(
             "etcd_disk_backend_compressible_ratio",
             "Share of the recent values' bytes that --storage-compression would save; 0 while it is on.")

@@ -125,7 +125,7 @@ def test_a_member_that_is_alone_is_restored_from_what_is_left(tmp_path, binary, 
     with Server(binary, data=tmp_path / "it's $(a) folder") as server:
         put_many(server.start(), KEYS)
         server.stop()
-        server.binary = OURS
+        server.binary, server.flags = OURS, [NO_HEALING] * (harm is cut_log)
         harm(server)
         text = refusal(server)
         assert "member remove" not in text

@@ -46,7 +46,7 @@ def test_a_forced_voter_keeps_the_put_that_it_has_acknowledged_last():
 
 @pytest.mark.parametrize("harm", [cut_log, damage_log, delete_log])
 def test_a_member_is_forced_whatever_has_become_of_its_log(harm):
-    with Server(OURS, *QUICK, *[NO_HEALING] * (harm is damage_log)) as server:
+    with Server(OURS, *QUICK, *[NO_HEALING] * (harm is not delete_log)) as server:
         put_many(server.start(), KEYS)
         crash(server)
         harm(server)
@@ -169,11 +169,15 @@ def test_a_sole_voter_with_a_hole_that_nothing_covers_changes_nothing_until_it_i
         flush(server)
         server.kill()
         zero_sector(server, b"key000121")
-        flip_all(database(server), b"key000007")
+        flip_all(database(server), b"members_removed")
         (segment,) = segments(server)
         before = segment.read_bytes(), database(server).read_bytes()
         assert f"{segment.name} at offset" in refusal(server)
+        server.flags.append(FORCE)
+        assert "--salvage" in refusal(server)
+        server.flags.pop()
         assert (segment.read_bytes(), database(server).read_bytes()) == before
+        database(server).rename(server.data / "db")
         assert 116 <= force(server) <= 121
         assert (server.data / "d/member/wal.broken" / segment.name).read_bytes() == before[0]
 

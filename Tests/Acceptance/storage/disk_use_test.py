@@ -42,9 +42,9 @@ def trickle(member, count, size=600):
     return gaps
 
 
-def test_a_put_to_a_quiet_member_is_one_write_and_one_sync_and_reaches_the_database_later():
-    with Cluster(size=1) as cluster:
-        member = settled(cluster.members[0])
+def test_a_put_to_a_quiet_one_of_three_is_one_write_and_one_sync_and_reaches_the_database_later():
+    with Cluster() as cluster:
+        member = settled(cluster.leader())
         began, before = time.monotonic(), Metrics(member)
         gaps = trickle(member, 60)
         after = Metrics(member)

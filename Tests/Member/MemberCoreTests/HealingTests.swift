@@ -39,7 +39,7 @@ import Testing
         guard case .lost = error else { throw error }
         var recovery = home.recovery()
         recovery.mayHeal = true
-        recovery.consent = { _ in .granted(identity) }
+        recovery.consent = { _ in .granted(.init(identity)) }
         _ = try recovery.run()
         return try home.boot().restart
     }

@@ -44,7 +44,7 @@ private final class SmallMember {
             segmentSize: options.segmentSize, logger: LoggedLines().logger)
         rig = try SnapshotRig(
             partSizes: 4096...16_384, snapshotsMax: snapshotsMax, disk: disk,
-            watch: VolumeWatch(volume, backlogs: backlogs, settings))
+            watch: VolumeWatch(volume, backlogs: backlogs, settings, foundation: LogIndex(0)))
         log = try DurableLog.create(
             in: "/member/wal", metadata: LogMetadata(memberID: MemberID(1), clusterID: 1), options: options,
             disk: disk)
@@ -177,7 +177,9 @@ private final class SmallMember {
         let member = try SmallMember()
         try member.write(126, at: 8)
         try member.leaveFree(0)
-        member.log.makeRoom = { [volume = member.volume] in volume.makeRoomForWAL(checkpoint: LogIndex(126)) }
+        member.log.makeRoom = { [volume = member.volume] in
+            volume.makeRoomForWAL(checkpoint: LogIndex(126)) { true }
+        }
         let entry = Entry(
             id: EntryID(term: Term(1), index: LogIndex(127)), data: .init(repeating: 1, count: 70_000))
         try member.log.save([entry], hardState: nil, mustSync: true)

@@ -10,14 +10,24 @@ package struct Boot: ~Copyable {
     package let metadata: LogMetadata
     package let start: Node.Start
     /// The index of the last checkpoint, or 0 if there is none.
-    package internal(set) var lastSnapshot: LogIndex
+    package internal(set) var lastSnapshot = LogIndex(0)
     /// The newest snapshot with a sound file that the WAL continues, or nil.
-    package let newestFile: SnapshotMetadata?
+    package internal(set) var newestFile: SnapshotMetadata?
+    /// See `LogOutline.foundation`.
+    package internal(set) var foundation = LogIndex(0)
     package let environment: Environment
     package let keyspace: Keyspace
     package let state: StoredState
     /// The other members as they are known before the log names them.
     package let founders: [ClusterMember]
+
+    init(
+        _ log: consuming DurableLog, _ database: OpenDatabase, _ start: Node.Start, founders: [ClusterMember]
+    ) {
+        (metadata, self.start, self.founders) = (log.metadata, start, founders)
+        (environment, keyspace, state) = (database.environment, database.keyspace, database.state)
+        self.log = log
+    }
 
     /// Whether the member has to get something back from the others before it is whole.
     package var isHealing: Bool {
@@ -43,14 +53,12 @@ package struct Boot: ~Copyable {
 
 /// A member without a log: its identity, and the other members of its cluster.
 package struct Newcomer {
-    let localID: MemberID
-    let clusterID: UInt64
+    let identity: LogMetadata
     let start: Node.Start
     package let others: [ClusterMember]
 
     package init(localID: MemberID, clusterID: UInt64, start: Node.Start, members: [ClusterMember]) {
-        self.localID = localID
-        self.clusterID = clusterID
+        identity = LogMetadata(memberID: localID, clusterID: clusterID)
         self.start = start
         others = members.filter { $0.id != localID }
     }

@@ -161,7 +161,15 @@ extension BootError.Loss {
     }
 }
 
-/// Runs a step of the journal for a start.
+/// These run a step of another module for a start.
 func journal<R: ~Copyable>(_ body: () throws(JournalError) -> R) throws(BootError) -> R {
     do throws(JournalError) { return try body() } catch { throw BootError(error) }
+}
+
+func backend<R>(_ body: () throws(BackendError) -> R) throws(BootError) -> R {
+    do throws(BackendError) { return try body() } catch { throw BootError(error) }
+}
+
+func onDisk<R>(_ body: () throws(DiskError) -> R) throws(BootError) -> R {
+    do throws(DiskError) { return try body() } catch { throw .disk(error) }
 }

@@ -19,14 +19,11 @@ package struct DamageMark {
 
     /// Nil if there is no mark.
     var reason: String? {
-        guard let file = try? disk.open(path, .read) else { return nil }
-        defer { disk.close(file) }
-        var bytes: [UInt8] = []
-        try? disk.read(file, at: 0, count: 4096, into: &bytes)
+        guard let bytes = try? disk.beginning(of: path, size: 4096) else { return nil }
         return bytes.isEmpty ? "it is marked as damaged" : String(decoding: bytes, as: UTF8.self)
     }
 
     func remove() throws(BootError) {
-        do throws(DiskError) { try disk.remove(path) } catch { throw .disk(error) }
+        try onDisk { () throws(DiskError) in try disk.remove(path) }
     }
 }

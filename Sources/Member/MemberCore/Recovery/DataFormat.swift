@@ -60,9 +60,7 @@ struct DataFormat {
     /// Has to be called before anything of that format is written.
     mutating func declare(_ new: Int) throws(BootError) {
         guard new != number else { return }
-        do throws(DiskError) { try FormatFile.write(new, inMember: directory.member, on: disk) } catch {
-            throw .disk(error)
-        }
+        try onDisk { () throws(DiskError) in try FormatFile.write(new, inMember: directory.member, on: disk) }
         number = new
     }
 

@@ -15,11 +15,8 @@ enum DatabaseFile: Equatable {
     /// database, because disks return zeros for lost blocks.
     init(at path: String) throws(BootError) {
         var status = stat()
-        if unsafe stat(path, &status) != 0, errno == ENOENT {
-            self = .missing
-            return
-        }
-        if status.st_mode & S_IFMT == S_IFREG, status.st_size == 0 {
+        let isAbsent = unsafe stat(path, &status) != 0 && errno == ENOENT
+        if isAbsent || status.st_mode & S_IFMT == S_IFREG && status.st_size == 0 {
             self = .missing
             return
         }
@@ -30,28 +27,13 @@ enum DatabaseFile: Equatable {
             case .snapshot: throw .unknownFile(path: path)
             }
         } catch .unknownFile {
-            if DatabaseFile.beginsWithZeros(path) {
-                self = .own
-                return
-            }
-            throw .unknownDatabase(path: path)
+            // These are the two pages that identify a database.
+            let head = try? SystemDisk().beginning(of: path, size: 8192)
+            guard head?.allSatisfy({ $0 == 0 }) == true else { throw .unknownDatabase(path: path) }
+            self = .own
         } catch {
             throw .database("\(error)")
         }
-    }
-
-    /// Whether the two pages that identify a database are all zeros.
-    private static func beginsWithZeros(_ path: String) -> Bool {
-        var bytes: [UInt8] = []
-        do throws(DiskError) {
-            let disk = SystemDisk()
-            let file = try disk.open(path, .read)
-            defer { disk.close(file) }
-            try disk.read(file, at: 0, count: 8192, into: &bytes)
-        } catch {
-            return false
-        }
-        return bytes.allSatisfy { $0 == 0 }
     }
 }
 

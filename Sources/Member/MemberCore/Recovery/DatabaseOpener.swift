@@ -36,14 +36,16 @@ struct DatabaseOpener {
     let lock: ProcessLock
     let progress: () -> LoadProgress.Report
 
-    /// Reads everything that can show damage before it is used. `known` is called when the pages of the
-    /// file are found sound, before the keys are read; from then on it is in the page cache, if it fits.
+    /// Reads everything that can show damage before it is used. Damaged values are no failure as long as
+    /// their keys can be told; `Environment.damage` has them.
+    ///
+    /// `known` is called when the pages of the file are found sound, before the keys are read; from then on
+    /// it is in the page cache, if it fits.
     func open(known: (StoredState) -> Void = { _ in }) throws(Failure) -> OpenDatabase {
-        let environment: Environment
-        do throws(BackendError) {
-            environment = try Environment(path: path, options: options, lock: lock)
-        } catch {
-            throw Failure(error)
+        var options = options
+        options.toleratesDamagedRecords = true
+        let environment = try Self.backend { () throws(BackendError) in
+            try Environment(path: path, options: options, lock: lock)
         }
         let state = try Self.state(of: environment)
         known(state)
@@ -58,6 +60,7 @@ struct DatabaseOpener {
         guard state.consistentIndex > LogIndex(0) || keyspace.currentRevision <= 1 else {
             throw .damaged("database \(path) has keys but no consistent index")
         }
+        _ = try Self.damage(of: environment)
         return OpenDatabase(environment: environment, keyspace: keyspace, state: state)
     }
 
@@ -67,15 +70,25 @@ struct DatabaseOpener {
     }
 
     /// Verifies every record without a lock and without an index of the keys.
-    static func inspect(_ path: String) throws(Failure) -> StoredState {
-        let environment: Environment
-        do throws(BackendError) {
-            environment = try Environment(reading: path)
+    static func inspect(_ path: String) throws(Failure) -> (state: StoredState, damage: String?) {
+        let environment = try backend { () throws(BackendError) in
+            let environment = try Environment(reading: path, toleratesDamagedRecords: true)
             _ = try environment.scrub { _ in true }
-        } catch {
-            throw Failure(error)
+            return environment
         }
-        return try state(of: environment)
+        return try (state(of: environment), damage(of: environment))
+    }
+
+    /// The damage with which the database can still be used.
+    static func damage(of environment: Environment) throws(Failure) -> String? {
+        guard let damage = environment.damage else { return nil }
+        let areKeysKnown = environment.damagedRecords.allSatisfy { DamagedKey($0).key != nil }
+        guard environment.isDamageConfined, areKeysKnown else { throw Failure(damage) }
+        return describe(damage)
+    }
+
+    private static func backend<R>(_ body: () throws(BackendError) -> R) throws(Failure) -> R {
+        do throws(BackendError) { return try body() } catch { throw Failure(error) }
     }
 
     private static func state(of environment: Environment) throws(Failure) -> StoredState {

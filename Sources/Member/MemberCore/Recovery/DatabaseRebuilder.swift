@@ -1,5 +1,4 @@
 import Backend
-import Glibc
 import Journal
 import Logging
 import Raft
@@ -7,6 +6,7 @@ import Transfer
 
 /// Carries out what a `StartPlan` has for the database. The log brings it up to date afterwards.
 struct DatabaseRebuilder {
+    let plan: StartPlan
     let survey: DirectorySurvey
     let disk: any Disk
     let logger: Logger
@@ -30,9 +30,20 @@ struct DatabaseRebuilder {
 
     private var directory: DataDirectory { survey.directory }
 
+    /// Throws if the new database would fit only in place of a damaged one that may be the last copy. It has
+    /// to be called before the start changes anything.
+    func requireRoom() throws(BootError) {
+        guard !plan.isCovered, case .rebuild(let origin, let reason) = plan.database,
+            !hasRoom(beside: directory.database, for: origin)
+        else { return }
+        throw .noSpace(
+            "\(reason), and there is no room for a second one. It is not removed, because it may have "
+                + "the only copy of some writes: start the other members, or enlarge the volume")
+    }
+
     /// The database must not be open, unless it is kept.
-    func run(_ step: StartPlan.DatabaseStep) throws(BootError) {
-        switch step {
+    func run() throws(BootError) {
+        switch plan.database {
         case .keep: break
         case .discard: try directory.space.requireMinimum()
         case .takeOver(let database): try takeOver(database)
@@ -40,7 +51,8 @@ struct DatabaseRebuilder {
         case .catchUp(let snapshot, let index):
             let reason = "it ends at index \(index.rawValue), before a snapshot the member has received"
             report(reason, from: snapshot.summary.path)
-            try load(snapshot.summary, replaced: survey.isOfEtcd ? nil : directory.database)
+            if !survey.isOfEtcd { makeRoom(removing: directory.database, for: .snapshot(snapshot)) }
+            try load(snapshot.summary)
         }
         let mark = DamageMark(in: directory)
         if mark.reason != nil { try mark.remove() }
@@ -57,25 +69,27 @@ struct DatabaseRebuilder {
         }
     }
 
-    /// Keeps a database as `db.broken`, in place of an earlier one, for an operator who wants to look at it.
-    static func setAside(_ path: String) throws(BootError) {
-        do throws(DiskError) { try SystemDisk().rename(path, to: path + ".broken") } catch {
-            guard error.errno == ENOENT else { throw .disk(error) }
+    /// Keeps a database as `db.broken`, and returns that path. An earlier one may be a last copy, so it
+    /// stays: this one then gets a number behind its name, or goes if it `isCovered`.
+    static func setAside(_ path: String, isCovered: Bool) throws(BootError) -> String? {
+        func exists(_ path: String) -> Bool { (try? SystemDisk().identity(path)) != nil }
+        guard exists(path) else { return nil }
+        let names = (0...).lazy.map { path + ".broken" + ($0 == 0 ? "" : ".\($0)") }
+        let name = isCovered && exists(path + ".broken") ? nil : names.first { !exists($0) }
+        try onDisk { () throws(DiskError) in
+            if let name { try SystemDisk().rename(path, to: name) } else { try SystemDisk().remove(path) }
         }
+        return name
     }
 
     private func rebuild(from origin: Origin, reason: String) throws(BootError) {
-        let broken = directory.database + ".broken"
-        try Self.setAside(directory.database)
+        let broken = try Self.setAside(directory.database, isCovered: plan.isCovered)
         report(reason, from: origin.path ?? "none: from the log alone")
+        if let broken, plan.isCovered { makeRoom(removing: broken, for: origin) }
         switch origin {
-        case .snapshot(let snapshot): try load(snapshot.summary, replaced: broken)
-        case .etcd(let database):
-            giveUp(broken, for: database.source.size)
-            try takeOver(database)
-        case .log:
-            giveUp(broken, for: nil)
-            try directory.space.requireMinimum()
+        case .snapshot(let snapshot): try load(snapshot.summary)
+        case .etcd(let database): try takeOver(database)
+        case .log: try directory.space.requireMinimum()
         }
     }
 
@@ -91,9 +105,7 @@ struct DatabaseRebuilder {
             metadata: ["path": "\(directory.database)", "reason": "\(reason)", "snapshot": "\(origin)"])
     }
 
-    /// `replaced` is a file that the snapshot makes needless. It is removed if its space is needed.
-    private func load(_ snapshot: SnapshotSummary, replaced: String?) throws(BootError) {
-        if let replaced { giveUp(replaced, for: snapshot.rawSize) }
+    private func load(_ snapshot: SnapshotSummary) throws(BootError) {
         try directory.space.makeDatabase(of: snapshot.path, failure: "cannot rebuild the database") {
             var load = try BulkLoad(replacing: directory.database, compression: compression)
             try load.add(contentsOf: snapshot.path, on: disk)
@@ -101,13 +113,20 @@ struct DatabaseRebuilder {
         }
     }
 
-    /// Removes a database that is no longer needed, unless the disk can hold it beside the new one. That has
-    /// `size` bytes of records or, with nil, is about as large as the old one.
-    private func giveUp(_ path: String, for size: UInt64?) {
-        var status = stat()
-        guard unsafe stat(path, &status) == 0 else { return }
-        let size = (size ?? UInt64(status.st_size)) + Space.minimum
-        guard !SystemDisk().canSpare(size, at: path), unsafe unlink(path) == 0 else { return }
+    /// Whether the disk can hold a database from `origin` beside the one at `path`, if there is one.
+    private func hasRoom(beside path: String, for origin: Origin) -> Bool {
+        guard let old = try? SystemDisk().identity(path).size else { return true }
+        let size =
+            switch origin {
+            case .snapshot(let snapshot): snapshot.summary.rawSize
+            case .etcd(let database): database.source.size
+            case .log: old
+            }
+        return disk.canSpare(size + Space.minimum, at: directory.snapshots)
+    }
+
+    private func makeRoom(removing path: String, for origin: Origin) {
+        guard !hasRoom(beside: path, for: origin), (try? SystemDisk().remove(path)) != nil else { return }
         logger.warning(
             "removed the old database to make space for the new one", metadata: ["path": "\(path)"])
     }

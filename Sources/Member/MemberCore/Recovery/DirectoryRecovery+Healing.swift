@@ -32,18 +32,18 @@ extension DirectoryRecovery {
 
     /// Leaves log and mark as the plan has them.
     func prepareLog(_ plan: StartPlan, _ survey: DirectorySurvey) throws(BootError) {
-        guard case .replace(let identity, let base, let state, let entries) = plan.log, let mark = plan.mark
-        else { return try keepLog(plan, survey) }
         if let loss = plan.loss {
-            let remedy = isForced ? "goes on with what is left" : "heals from the others"
-            logger.error(
-                "the member has lost data, and \(remedy)",
-                metadata: ["local-member-id": "\(identity.memberID.hex)", "error": "\(loss.text)"])
+            let remedy = plan.isUnaided ? "goes on with what is left" : "heals from the others"
+            logger.error("the member has lost data, and \(remedy)", metadata: ["error": "\(loss.text)"])
         }
+        guard case .replace(let identity, let base, let state, let entries) = plan.log, let mark = plan.mark
+        else { return try keepLog(plan.mark, in: survey) }
         if survey.hasLog, survey.healing?.isLogKeptAside != true {
             try journal { () throws(JournalError) in
-                // The log of a healing that has not ended may have the only copy of some entries.
-                if survey.mark?.remains.isExhaustive == false {
+                // The log of a healing that has not ended, or has lost writes, may have their only copy.
+                if survey.mark?.remains.isExhaustive == false
+                    || (try? disk.identity(directory.lostWrites)) != nil
+                {
                     try DurableLog.preserveBroken(of: directory.wal, disk: disk)
                 }
                 try DurableLog.keepAside(directory.wal, disk: disk)
@@ -68,39 +68,35 @@ extension DirectoryRecovery {
         try stopMark.remove()
         try healingMark.write(mark)
         if begun.discardsState, !survey.hasLog { return }
-        let rest = isForced ? "" : "; what it lacks will come from the other members"
+        let rest = plan.isUnaided ? "" : "; what it lacks will come from the other members"
         logger.warning(
             "replaced the log\(rest)",
             metadata: [
+                "local-member-id": "\(identity.memberID.hex)",
                 "kept-index": .stringConvertible((entries.last?.id ?? base?.id)?.index.rawValue ?? 0),
                 "vote-is-known": .stringConvertible(mark.promises != nil),
                 "old-log": "\(DurableLog.brokenPath(of: directory.wal, disk: disk))",
             ])
     }
 
-    private func keepLog(_ plan: StartPlan, _ survey: DirectorySurvey) throws(BootError) {
-        if let loss = plan.loss {
-            logger.error(
-                "the log has lost its end; the member cannot heal, and goes on with what is left",
-                metadata: ["error": "\(loss.text)"])
+    private func keepLog(_ mark: PromiseFile.Content?, in survey: DirectorySurvey) throws(BootError) {
+        guard mark != survey.healing else { return }
+        if survey.mark != survey.healing {
+            logger.info("the log that was missing is back", metadata: ["path": "\(directory.wal)"])
         }
-        guard plan.mark != survey.healing else { return }
-        logger.info("the log that was missing is back", metadata: ["path": "\(directory.wal)"])
-        if let mark = plan.mark { try healingMark.write(mark) } else { try healingMark.remove() }
+        if let mark { try healingMark.write(mark) } else { try healingMark.remove() }
     }
 
     /// Gives every file with a state a name under which no start reads it.
     func discardState() throws(BootError) {
-        try DatabaseRebuilder.setAside(directory.database)
-        do throws(DiskError) {
+        _ = try DatabaseRebuilder.setAside(directory.database, isCovered: false)
+        try onDisk { () throws(DiskError) in
             for name in try disk.list(directory.snapshots) ?? [] {
                 guard name.hasPrefix("db.etcd") || name.hasPrefix("0") else { continue }
                 try disk.rename(
                     "\(directory.snapshots)/\(name)", to: "\(directory.snapshots)/foreign-\(name)")
             }
             try disk.syncDirectory(directory.snapshots)
-        } catch {
-            throw .disk(error)
         }
     }
 }

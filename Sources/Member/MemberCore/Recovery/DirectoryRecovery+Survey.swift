@@ -9,7 +9,8 @@ import Wire
 /// failure of the system is thrown.
 extension DirectoryRecovery {
     /// Reads the database of this server. It calls its argument once the state beside the keys is known.
-    typealias DatabaseReading = ((StoredState) -> Void) throws(DatabaseOpener.Failure) -> StoredState
+    typealias DatabaseReading =
+        ((StoredState) -> Void) throws(DatabaseOpener.Failure) -> (state: StoredState, damage: String?)
 
     /// Whether the file at the place of the database is an etcd's.
     package var findsEtcd: Bool { (try? DatabaseFile(at: directory.database)) == .etcd }
@@ -22,8 +23,30 @@ extension DirectoryRecovery {
         }
     }
 
-    func survey(heedsDamageMark: Bool = true, skipsOldSegments: Bool = false, _ read: DatabaseReading)
-        throws(BootError) -> DirectorySurvey
+    /// Whether snapshots and WAL have all that the database has. A running member may ask.
+    package var canRebuild: Bool { (try? surveyWithoutDatabase("it is damaged"))?.needsNewLog == false }
+
+    /// A damaged database counts as lost only if the other files give all of it back.
+    func survey(skipsOldSegments: Bool = false, _ read: DatabaseReading) throws(BootError) -> DirectorySurvey
+    {
+        // Reading a marked database may end the process, so that is the last resort.
+        if let marked = DamageMark(in: directory).reason, case let rest = try surveyWithoutDatabase(marked),
+            !rest.needsNewLog
+        {
+            return rest
+        }
+        let found = try findings(skipsOldSegments: skipsOldSegments, read)
+        guard let damage = found.damage, !found.needsNewLog, found.mismatch == nil else { return found }
+        let rest = try surveyWithoutDatabase(damage)
+        return rest.needsNewLog ? found : rest
+    }
+
+    func surveyWithoutDatabase(_ damage: String) throws(BootError) -> DirectorySurvey {
+        try findings(skipsOldSegments: false) { _ throws(DatabaseOpener.Failure) in throw .damaged(damage) }
+    }
+
+    private func findings(skipsOldSegments: Bool, _ read: DatabaseReading) throws(BootError)
+        -> DirectorySurvey
     {
         var survey = DirectorySurvey(directory: directory)
         survey.healing = try healingMark.read()
@@ -32,15 +55,19 @@ extension DirectoryRecovery {
         // What is in the place of a log that was being replaced is the unfinished new one.
         let isKeptAside = survey.healing?.isLogKeptAside == true
         let folder = isKeptAside ? DurableLog.brokenPath(of: directory.wal, disk: disk) : directory.wal
-        let marked = heedsDamageMark ? DamageMark(in: directory).reason : nil
         let starts =
             skipsOldSegments && survey.healing == nil ? survey.snapshotFiles.map(\.index) + [LogIndex(0)] : []
-        var outline: OutlineReading?
+        var (outline, damage) = (OutlineReading?.none, String?.none)
         // The database comes first, because that of a running member would get ahead of the log.
-        survey.database = try readDatabase(marked: marked) { () throws(DatabaseOpener.Failure) in
+        survey.database = try readDatabase { () throws(DatabaseOpener.Failure) in
             // The log is read while the processors build the index.
-            try read { outline = meanwhile(outlineReading(folder, beside: $0, fromOneOf: starts)) }
+            let found = try read {
+                outline = meanwhile(outlineReading(folder, beside: $0, fromOneOf: starts))
+            }
+            damage = found.damage
+            return found.state
         }
+        survey.damage = damage
         survey.log = try readLog(outline ?? outlineReading(folder, beside: survey.ownState))
         if !starts.isEmpty, survey.outline?.isWhole != true, !survey.isInOrder {
             survey.log = try readLog(outlineReading(folder, beside: survey.ownState))
@@ -51,8 +78,6 @@ extension DirectoryRecovery {
             try readEtcd(&survey)
         }
         guard survey.needsNewLog else { return survey }
-        // Nothing can replace the database. It is used if all of it is found sound now.
-        if marked != nil { return try self.survey(heedsDamageMark: false, read) }
         survey.salvage = LogSalvage(
             of: folder, after: survey.newestState?.applied.id ?? .zero,
             noting: survey.ownState?.lastRequest?.id.index, disk: disk)
@@ -60,13 +85,12 @@ extension DirectoryRecovery {
     }
 
     private func readDatabase(
-        marked: String?, _ read: () throws(DatabaseOpener.Failure) -> StoredState
+        _ read: () throws(DatabaseOpener.Failure) -> StoredState
     ) throws(BootError) -> DirectorySurvey.Database {
         switch try DatabaseFile(at: directory.database) {
         case .missing: return .missing
         case .etcd: return .etcd(Result { () throws(TransferError) in try .init(path: directory.database) })
         case .own:
-            if let marked { return .damaged(marked) }
             do throws(DatabaseOpener.Failure) { return .own(try read()) } catch {
                 guard case .damaged(let reason) = error else { throw error.bootError }
                 return .damaged(reason)

@@ -32,15 +32,15 @@ extension DirectoryRecovery {
     /// Removes spares from a full volume, and writes nothing before. There a new file cannot be made, and
     /// LMDB's write to its table of readers may end the process with SIGBUS.
     package func makeRoomIfFull() {
-        guard volume.leastFree < PackedSize(Space.minimum), let lock = try? lock(),
-            let survey = try? survey(),
-            let plan = try? StartPlan(survey, remedy: .refuse, granted: nil)
+        // The lock comes last: beside a locked database the survey would use that table.
+        guard volume.leastFree < PackedSize(Space.minimum), let survey = try? survey(),
+            let plan = try? StartPlan(survey, remedy: .refuse, granted: nil), let lock = try? lock()
         else { return }
-        withExtendedLifetime(lock) { makeRoom(for: plan, survey) }
+        withExtendedLifetime(lock) { makeRoom(for: plan, survey) { survey.damage == nil } }
     }
 
     /// Lets spares yield to the start. A member that has lost something may still need any of them.
-    func makeRoom(for plan: StartPlan, _ survey: DirectorySurvey) {
+    func makeRoom(for plan: StartPlan, _ survey: DirectorySurvey, verify: () -> Bool) {
         guard case .keep = plan.log, plan.mark == nil, plan.loss == nil else { return }
         switch plan.database {
         case .keep:
@@ -50,7 +50,7 @@ extension DirectoryRecovery {
             volume.makeRoom(
                 by: volume.survey(
                     checkpoint: checkpoint, newest: newest,
-                    database: min(databaseSize, PackedSize(Space.minimum))))
+                    database: min(databaseSize, PackedSize(Space.minimum))), verify: verify)
         case .rebuild(.snapshot(let snapshot), _), .catchUp(let snapshot, _):
             volume.removeOlderFiles(
                 by: volume.survey(checkpoint: snapshot.id.index, newest: snapshot.summary, database: 0),

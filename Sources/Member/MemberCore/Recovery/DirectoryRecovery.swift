@@ -16,8 +16,7 @@ package struct DirectoryRecovery {
 
     /// Whether a member that has lost something may heal, or be forced.
     package enum Consent {
-        /// It may, under these ids.
-        case granted(LogMetadata)
+        case granted(StartPlan.Grant)
         case denied
         /// A log has appeared in the meantime.
         case surveyAgain
@@ -48,8 +47,8 @@ package struct DirectoryRecovery {
     package var skipsOldSegments = false
     /// Whether a member that has lost a part of its state may get it back from the others.
     package var mayHeal = false
-    /// Is asked when there is such a loss and a remedy, and may wait for other members.
-    package var consent: (DirectorySurvey) -> Consent = { $0.identity.map(Consent.granted) ?? .denied }
+    /// Is asked when there is such a loss or damage, and a remedy. It may wait for other members.
+    package var consent: (DirectorySurvey) -> Consent = { $0.identity.map { .granted(.init($0)) } ?? .denied }
     /// Which of the stored members the flags describe, if they leave no doubt.
     package var intended: ([ClusterMember]) -> MemberID? = { _ in nil }
     /// Set for --force-new-cluster: the URLs with which the member is added if it is none.
@@ -105,7 +104,7 @@ package struct DirectoryRecovery {
                 opened = nil
                 let database = try opener.open(known: known)
                 opened = database
-                return database.state
+                return (database.state, try DatabaseOpener.damage(of: database.environment))
             }
         }
         // Nobody has the file open when it is replaced.
@@ -131,21 +130,24 @@ package struct DirectoryRecovery {
     ) throws(BootError) -> (survey: DirectorySurvey, plan: StartPlan) {
         let remedy: StartPlan.Remedy = isForced ? .force : mayHeal ? .heal : .refuse
         while true {
-            let survey = try read()
+            var survey = try read()
             guard isHealable || survey.mark == nil else { throw .healing(directory) }
             if remedy != .force, let found = survey.localID, let wanted = intended(survey.members),
                 found != wanted, survey.members.contains(where: { $0.id == found })
             {
                 throw .logOfPeer(found, intended: wanted, directory)
             }
-            var granted: LogMetadata?
-            if remedy != .refuse, survey.hasNewLoss {
+            var granted: StartPlan.Grant?
+            // A database with damaged values is given up only for a copy that peers have promised.
+            let damage = remedy == .heal && survey.mark == nil && survey.loss == nil ? survey.damage : nil
+            if remedy != .refuse, survey.hasNewLoss || damage != nil {
                 switch consent(survey) {
-                case .granted(let identity): granted = identity
+                case .granted(let grant): granted = grant
                 case .denied: break
                 case .surveyAgain: continue
                 }
             }
+            if let damage, granted?.isCovered == true { survey = try surveyWithoutDatabase(damage) }
             return (survey, try StartPlan(survey, remedy: remedy, granted: granted))
         }
     }
@@ -157,23 +159,25 @@ package struct DirectoryRecovery {
         try backend { () throws(BackendError) in try removeLeftovers(of: directory.database) }
         if case .create = plan.log { return try found(survey, open) }
         let rebuilder = DatabaseRebuilder(
-            survey: survey, disk: disk, logger: logger, compression: databaseOptions.compression)
+            plan: plan, survey: survey, disk: disk, logger: logger, compression: databaseOptions.compression)
+        try rebuilder.requireRoom()
         try rebuilder.setRejectedAside()
-        makeRoom(for: plan, survey)
+        makeRoom(for: plan, survey) { (try? open())?.environment.verify() == true }
         try prepareLog(plan, survey)
-        try rebuilder.run(plan.database)
+        try rebuilder.run()
         if let log = survey.outline, let end = endOfReplay(for: plan, survey) {
             try replay(log, through: end, into: open())
         }
         let database = try open()
         if case .replace(_, let base, _, _) = plan.log {
-            return try restart(database, from: base?.id ?? .zero, plan.mark)
+            return try restart(database, from: base?.id ?? .zero, base?.id.index, plan.mark)
         }
         // The database contains everything up to its consistent index. So the log is read from the newest
         // snapshot record at or before it, even if the file of that snapshot is lost or damaged.
         let recorded = survey.outline?.snapshots.map(\.id) ?? []
         let base = recorded.filter { $0.index <= database.state.consistentIndex }.max()
-        return try restart(database, from: base ?? .zero, earlier: recorded, plan.mark)
+        return try restart(
+            database, from: base ?? .zero, earlier: recorded, survey.outline?.foundation, plan.mark)
     }
 
     func lock() throws(BootError) -> ProcessLock {
@@ -186,36 +190,31 @@ package struct DirectoryRecovery {
         _ survey: DirectorySurvey, _ open: () throws(BootError) -> OpenDatabase
     ) throws(BootError) -> Boot {
         let newcomer = try newcomer()
-        do throws(DiskError) {
-            // That etcd was stopped before it created its log, so its database is empty.
-            let path = directory.database
-            if survey.isOfEtcd { try SystemDisk().rename(path, to: path + ".etcd") }
-        } catch {
-            throw .disk(error)
+        // That etcd was stopped before it created its log, so its database is empty.
+        let path = directory.database
+        if survey.isOfEtcd {
+            try onDisk { () throws(DiskError) in try SystemDisk().rename(path, to: path + ".etcd") }
         }
         if survey.ownState == nil { try directory.space.requireMinimum() }
         let database = try open()
-        let state = database.state
-        let metadata = LogMetadata(memberID: newcomer.localID, clusterID: newcomer.clusterID)
         let log = try journal { () throws(JournalError) in
-            try DurableLog.create(in: directory.wal, metadata: metadata, options: logOptions, disk: disk)
+            try DurableLog.create(
+                in: directory.wal, metadata: newcomer.identity, options: logOptions, disk: disk)
         }
         logger.info(
             "starting local member",
             metadata: [
-                "local-member-id": "\(newcomer.localID.hex)",
-                "cluster-id": "\(String(newcomer.clusterID, radix: 16))",
+                "local-member-id": "\(newcomer.identity.memberID.hex)",
+                "cluster-id": "\(String(newcomer.identity.clusterID, radix: 16))",
             ])
-        return Boot(
-            log: log, metadata: metadata, start: newcomer.start, lastSnapshot: LogIndex(0), newestFile: nil,
-            environment: database.environment, keyspace: database.keyspace, state: state,
-            founders: newcomer.others)
+        return Boot(log, database, newcomer.start, founders: newcomer.others)
     }
 
     // A member that ran before.
 
     private func restart(
-        _ database: OpenDatabase, from base: EntryID, earlier: [EntryID] = [], _ mark: PromiseFile.Content?
+        _ database: OpenDatabase, from base: EntryID, earlier: [EntryID] = [], _ foundation: LogIndex?,
+        _ mark: PromiseFile.Content?
     ) throws(BootError) -> Boot {
         let state = database.state
         let newest = try journal { () throws(JournalError) in
@@ -238,45 +237,42 @@ package struct DirectoryRecovery {
         var entries = recovery.entries
         let isPristine = entries.isEmpty && recovery.hardState == HardState() && base == .zero
         var log = recovery.intoLog()
+        // 1. A founder has made its log. 2. It is killed before the first write, which carries the founding
+        // entries. 3. Started from that log it would have no configuration, and never elect or be elected.
+        // It has promised nothing yet, so it founds again.
         if isPristine, isFounder, mark == nil {
-            return try foundAgain(log, metadata, database)
+            let newcomer = try newcomer()
+            guard newcomer.identity == metadata else { throw .logOfAnother(metadata.memberID, directory) }
+            return Boot(log, database, newcomer.start, founders: newcomer.others)
         }
         if let forcedPeerURLs {
             let forced = try ForcedCluster(
                 localID: metadata.memberID, peerURLs: forcedPeerURLs, base: compacted, entries: entries,
                 hardState: hardState,
                 configuration: applied.configuration, applied: state.consistentIndex)
-            try force(forced, &entries, &hardState, &log)
-            if mark != nil { try healingMark.remove() }
+            entries = entries.prefix { $0.index <= forced.kept.index } + forced.added
+            hardState = forced.hardState
+            try journal { () throws(JournalError) in
+                try log.save(forced.added, hardState: hardState, mustSync: true)
+            }
+            logger.warning(
+                "forcing a cluster of one member",
+                metadata: ["removed-members": .stringConvertible(forced.removedCount)])
         }
+        if mark?.hasLostEntries == true { return try raiseRevision(of: database, after: entries, log) }
+        if mark != nil, isForced { try healingMark.remove() }
         var start = Node.Restart(
             hardState: hardState, compacted: compacted, entries: entries, applied: applied)
         if let mark, !isForced { (start.amnesia, start.remains) = (mark.amnesia, mark.remains) }
         start.remains.voters = knownPeers.filter { !$0.isLearner }.map(\.id)
         announce(metadata, hardState, state)
-        return Boot(
-            log: log, metadata: metadata, start: .restart(start), lastSnapshot: base.index,
-            newestFile: newest.snapshot?.metadata, environment: database.environment,
-            keyspace: database.keyspace, state: state, founders: knownPeers)
+        var boot = Boot(log, database, .restart(start), founders: knownPeers)
+        (boot.lastSnapshot, boot.newestFile) = (base.index, newest.snapshot?.metadata)
+        boot.foundation = min(foundation ?? LogIndex(0), base.index)
+        return boot
     }
 
-    private func force(
-        _ forced: ForcedCluster, _ entries: inout [Entry], _ hardState: inout HardState,
-        _ log: inout DurableLog
-    ) throws(BootError) {
-        entries = entries.prefix { $0.index <= forced.kept.index } + forced.added
-        hardState = forced.hardState
-        do throws(JournalError) {
-            try log.save(forced.added, hardState: hardState, mustSync: true)
-        } catch {
-            throw BootError(error)
-        }
-        logger.warning(
-            "forcing a cluster of one member",
-            metadata: ["removed-members": .stringConvertible(forced.removedCount)])
-    }
-
-    private func announce(_ metadata: LogMetadata, _ hardState: HardState, _ state: StoredState) {
+    func announce(_ metadata: LogMetadata, _ hardState: HardState, _ state: StoredState) {
         logger.info(
             "restarting local member",
             metadata: [
@@ -287,22 +283,6 @@ package struct DirectoryRecovery {
             ])
     }
 
-    /// 1. A founder has made its log. 2. It is killed before the first write, which carries the founding
-    /// entries. 3. Started from that log it would have no configuration, and never elect or be elected.
-    /// It has promised nothing yet, so it founds again.
-    private func foundAgain(
-        _ log: consuming DurableLog, _ metadata: LogMetadata, _ database: OpenDatabase
-    ) throws(BootError) -> Boot {
-        let newcomer = try newcomer()
-        guard newcomer.localID == metadata.memberID, newcomer.clusterID == metadata.clusterID else {
-            throw .logOfAnother(metadata.memberID, directory)
-        }
-        return Boot(
-            log: log, metadata: metadata, start: newcomer.start, lastSnapshot: LogIndex(0), newestFile: nil,
-            environment: database.environment, keyspace: database.keyspace, state: database.state,
-            founders: newcomer.others)
-    }
-
     private func report(_ report: RecoveryReport) {
         guard let repair = report.repair else { return }
         logger.warning(
@@ -311,9 +291,5 @@ package struct DirectoryRecovery {
                 "path": "\(repair.path)", "offset": .stringConvertible(repair.offset),
                 "copy": "\(repair.copyPath ?? "none: the disk is nearly full")",
             ])
-    }
-
-    private func backend<R>(_ body: () throws(BackendError) -> R) throws(BootError) -> R {
-        do throws(BackendError) { return try body() } catch { throw BootError(error) }
     }
 }

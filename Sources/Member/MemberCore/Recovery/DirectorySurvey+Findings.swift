@@ -61,14 +61,41 @@ extension DirectorySurvey {
     /// Whether the member cannot go on with the log that it has.
     var needsNewLog: Bool { mark?.identity != nil || loss != nil }
 
+    /// Whether all that is lost, if anything is, is the database.
+    var hasWholeLog: Bool {
+        guard let outline, mark == nil, cut(of: outline) == nil else { return false }
+        if case .database = loss { return true } else { return loss == nil }
+    }
+
     /// Whether there is a loss for which a remedy has yet to be chosen.
     var hasNewLoss: Bool { mark?.identity == nil && !isOfEtcd && mismatch == nil && loss != nil }
 
-    /// How far a forced start would come. Nil if there is nothing to start from.
+    /// What the directory can still give. Every step that drops a file or entries, and every advice, goes by
+    /// this. Nil if there is nothing to start from.
     package var holding: Holding? {
         guard mismatch == nil, mark?.discardsState != true else { return nil }
         let last = needsNewLog ? (isOfEtcd ? nil : salvage?.kept) : outline?.last
-        return last.flatMap { $0 == .zero ? nil : Holding(last: $0, isWhole: mark == nil && loss == nil) }
+        guard let last, last != .zero else { return nil }
+        return Holding(
+            last: last, isWhole: mark == nil && loss == nil, hasEveryEntry: hasEveryEntry(through: last))
+    }
+
+    /// Whether a database that cannot be used may have more than the other files. Only running peers can make
+    /// up for that, or else a salvage of what is readable.
+    package var needsSalvage: Bool {
+        guard case .damaged = database else { return false }
+        return !hasEveryEntry
+    }
+
+    /// `Holding.hasEveryEntry`, also where the member never had an entry.
+    var hasEveryEntry: Bool { holding?.hasEveryEntry ?? (loss == nil && mark == nil) }
+
+    private func hasEveryEntry(through last: EntryID) -> Bool {
+        if let mark, mark.hasLostEntries || mark.promises.map({ $0.last > last }) != false { return false }
+        if case .logBehindSnapshot = loss { return false }
+        guard let salvage, loss != nil else { return true }
+        return (stopped?.promises ?? salvage.promises).map { $0.last == last }
+            ?? (salvage.synced == last.index)
     }
 
     /// A file that only a member with a log leaves.
@@ -158,6 +185,8 @@ package struct Holding: Comparable, Sendable {
     package let last: EntryID
     /// False if the member has had more, or may have.
     package let isWhole: Bool
+    /// Whether the files prove that the member never had an entry behind `last`, whatever else it has lost.
+    package let hasEveryEntry: Bool
 
     package static func < (a: Holding, b: Holding) -> Bool {
         a.last == b.last ? b.isWhole && !a.isWhole : a.last < b.last

@@ -8,6 +8,8 @@ import Transfer
 package struct DirectorySurvey {
     package let directory: DataDirectory
     var database = Database.missing
+    /// Set if the database can be used although some of its values are damaged.
+    package internal(set) var damage: String?
     var log = Log.missing
     var healing: PromiseFile.Content?
     var stopped: PromiseFile.Content?
@@ -66,7 +68,7 @@ package struct DirectorySurvey {
     package var hasLog: Bool { if case .missing = log { false } else { true } }
 
     /// The last entry whose effects are in the database; 0 if that cannot be read.
-    var databaseIndex: LogIndex {
+    package var databaseIndex: LogIndex {
         if case .etcd(.success(let etcd)) = database { return etcd.consistentIndex }
         return ownState?.consistentIndex ?? LogIndex(0)
     }
@@ -109,8 +111,33 @@ package struct DirectorySurvey {
         return outline.changes.filter { $0.index > databaseIndex && $0.index <= outline.state.commit }
     }
 
+    /// Raft's configuration at the end of what can be read, or at the last entry that is known to be
+    /// committed. The WAL knows it also where the only sound state is an old snapshot.
+    package func configuration(committedOnly: Bool = false) -> ConfigurationState? {
+        var base = newestState?.applied ?? SnapshotMetadata(id: .zero, configuration: ConfigurationState())
+        if let recorded = outline?.snapshots.last, let known = recorded.configuration, recorded.id > base.id {
+            base = SnapshotMetadata(id: recorded.id, configuration: known)
+        }
+        let end = committedOnly ? outline?.state.commit ?? salvage?.commit : nil
+        let found = (outline?.changes ?? salvage?.entries ?? [])
+            .filter { $0.kind != .normal && $0.index > base.id.index && $0.index <= end ?? $0.index }
+            .reduce(base.configuration) { (try? ForcedCluster.applying($1, to: $0)) ?? $0 }
+        return found.voters.isEmpty ? nil : found
+    }
+
+    /// Whether that member is the only voter, whatever becomes of changes that are not committed yet.
+    package func isSoleVoter(_ member: MemberID?) -> Bool {
+        let stored = members.filter { !$0.isLearner }.map(\.id)
+        return [false, true].allSatisfy {
+            configuration(committedOnly: $0)?.voters ?? stored == member.map { [$0] }
+        }
+    }
+
     /// The members as the newest sound state knows them.
-    package var members: [ClusterMember] { membersOfEtcd?.members ?? newestState?.members ?? [] }
+    package var members: [ClusterMember] {
+        if membersOfEtcd == nil, !hasLog, case .etcd(.success(let etcd)) = database { return etcd.members }
+        return membersOfEtcd?.members ?? newestState?.members ?? []
+    }
 }
 
 extension StoredState {

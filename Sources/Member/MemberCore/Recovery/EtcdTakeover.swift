@@ -17,10 +17,7 @@ struct EtcdTakeover {
     /// The databases of etcd that the log can complete, also those kept by an earlier conversion. `db` comes
     /// first, then the newest.
     func candidates() throws(BootError) -> [EtcdDatabase] {
-        let names: [String]
-        do throws(DiskError) { names = try disk.list(directory.snapshots) ?? [] } catch {
-            throw .disk(error)
-        }
+        let names = try onDisk { () throws(DiskError) in try disk.list(directory.snapshots) ?? [] }
         var found: [EtcdDatabase] = []
         for name in names where isDatabase(name) {
             let path = directory.snapshots + "/" + name

@@ -66,7 +66,7 @@ struct ForcedCluster {
     }
 
     /// A change that was refused when it was applied is refused here as well.
-    private static func applying(
+    static func applying(
         _ entry: Entry, to members: ConfigurationState
     ) throws(BootError) -> ConfigurationState {
         do {

@@ -28,6 +28,8 @@ package struct PromiseFile {
         var discardsState = false
         /// They have gone, so all that the member has now is from the others.
         package var hasDiscarded = false
+        /// No other member will give back the entries that are lost, so the revision has to be raised.
+        var hasLostEntries = false
         /// Set if no log was found at all: the index behind which the new one begins.
         var missedThrough: LogIndex?
 
@@ -36,6 +38,7 @@ package struct PromiseFile {
         /// The bits of the flags, from the lowest on.
         fileprivate static var flags: [WritableKeyPath<Content, Bool>] {
             [\.remains.isExhaustive, \.remains.isProven, \.isLogKeptAside, \.discardsState, \.hasDiscarded]
+                + [\.hasLostEntries]
         }
 
         /// The log of a member that is healing already does not tell all that it has lost.
@@ -125,20 +128,16 @@ package struct PromiseFile {
             numbers.append(Content.flags.reversed().reduce(0) { $0 << 1 | (content[keyPath: $1] ? 1 : 0) })
             numbers.append(content.missedThrough?.rawValue ?? 0)
         }
-        do throws(DiskError) { try disk.replace(path, by: Self.line(of: numbers)) } catch {
-            throw .disk(error)
-        }
+        try onDisk { () throws(DiskError) in try disk.replace(path, by: Self.line(of: numbers)) }
     }
 
     /// Returns when the file is gone durably, also if an earlier process has removed it.
     package func remove() throws(BootError) {
-        do throws(DiskError) {
+        try onDisk { () throws(DiskError) in
             do throws(DiskError) { try disk.remove(path) } catch {
                 guard error.errno == ENOENT else { throw error }
             }
             try disk.syncDirectory(parent(of: path))
-        } catch {
-            throw .disk(error)
         }
     }
 

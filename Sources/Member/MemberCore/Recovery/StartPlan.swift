@@ -12,7 +12,22 @@ package struct StartPlan {
     private(set) var mark: PromiseFile.Content?
     /// What this start has found to be lost.
     package private(set) var loss: BootError.Loss?
+    /// Whether the files that stay, or running peers, have all that a replaced database has.
+    private(set) var isCovered: Bool
+    /// Whether the member goes on with what is left, and does not heal from others.
+    private(set) var isUnaided: Bool
     private let isForced: Bool
+
+    /// The leave to apply a remedy under these ids.
+    package struct Grant: Equatable {
+        package let identity: LogMetadata
+        /// Whether running peers have said that they hold everything (`HealingStart.isCovered`).
+        package let isCovered: Bool
+
+        package init(_ identity: LogMetadata, isCovered: Bool = false) {
+            (self.identity, self.isCovered) = (identity, isCovered)
+        }
+    }
 
     enum LogStep {
         /// The member is new.
@@ -43,11 +58,12 @@ package struct StartPlan {
 
     /// Throws why there can be no start.
     ///
-    /// `granted` is needed if there is a loss. It has the ids under which the member may apply the remedy,
-    /// and is nil if these are unknown, or if the others cannot do without it.
-    package init(_ survey: DirectorySurvey, remedy: Remedy, granted: LogMetadata?) throws(BootError) {
+    /// `granted` is needed if there is a loss. It is nil if the ids of the member are unknown, or if the
+    /// others cannot do without it.
+    package init(_ survey: DirectorySurvey, remedy: Remedy, granted: Grant?) throws(BootError) {
         if let mismatch = survey.mismatch { throw mismatch }
-        (mark, isForced) = (survey.mark, remedy == .force)
+        (mark, isForced, isUnaided) = (survey.mark, remedy == .force, remedy == .force)
+        isCovered = survey.hasEveryEntry || granted?.isCovered == true
         if let log = survey.outline, case .success(let step) = survey.databaseStep(beside: log) {
             database = step
         }
@@ -58,42 +74,40 @@ package struct StartPlan {
         } else if !survey.hasLog {
             log = .create
         }
-        if isForced {
-            guard mark == nil || survey.holding != nil else {
+        if isForced || (isUnaided || mark?.hasLostEntries == true) && survey.isSoleVoter(survey.localID) {
+            // Nobody will give back what the damaged database has beyond the other files.
+            guard mark == nil || survey.holding != nil, !survey.needsSalvage else {
                 throw loss.map { .lost($0) } ?? .healing(survey.directory)
             }
-        } else if let id = survey.localID, survey.state(after: database).removed.contains(id) {
+            mark?.hasLostEntries = !survey.hasEveryEntry
+        } else {
+            mark?.hasLostEntries = false
+        }
+        if !isForced, let id = survey.localID, survey.state(after: database).removed.contains(id) {
             throw .removed(survey.directory)
         }
     }
 
     private mutating func choose(
-        for loss: BootError.Loss, _ survey: DirectorySurvey, _ remedy: Remedy, _ granted: LogMetadata?
+        for loss: BootError.Loss, _ survey: DirectorySurvey, _ remedy: Remedy, _ granted: Grant?
     ) throws(BootError) {
         self.loss = loss
         // A takeover that fails must leave the directory as it was.
         guard remedy != .refuse, !survey.isOfEtcd else { throw .lost(loss) }
-        let found = Self.mark(for: survey)
-        if let granted { return replaceLog(survey, of: granted, found) }
-        let voters = survey.newestState?.configuration?.voters.count ?? 0
-        // A member that has lost nothing needs no other one to heal from. A sole voter that has a sign of
-        // more, such as a later snapshot, has nobody to give that back.
-        let isHoleInWAL = if case .logDamaged = loss { true } else { false }
-        if voters == 2 || (voters == 1 && isHoleInWAL), let identity = survey.identity, survey.hasLog,
-            let promises = found.promises,
-            promises.last == survey.salvage?.kept
-        {
-            return replaceLog(survey, of: identity, found)
-        }
-        guard case .logShort = loss, let log = survey.outline else { throw .lost(loss) }
-        // Each change that is not applied yet may add a voter.
-        let state = survey.state(after: database)
-        let votersMax =
-            (state.configuration?.voters.count ?? 0) + log.changes.count { $0.index > state.consistentIndex }
-        // As in etcd, the member goes on. Of two voters the other has every committed entry, and wins the
-        // election. A sole voter has nothing better than what is left, unless entries lie behind a hole.
-        let isAllRead = survey.salvage.map { $0.last <= log.last } ?? false
-        guard votersMax <= 2, isAllRead || voters == 2 else { throw .lost(loss) }
+        var found = Self.mark(for: survey)
+        if let granted { return replaceLog(survey, of: granted.identity, found) }
+        // Of two voters the other has every committed entry, and wins the election. A sole voter has nothing
+        // better than what is left, unless entries lie behind a hole or a later snapshot shows more.
+        guard let identity = survey.identity, let salvage = survey.salvage, survey.hasLog,
+            let voters = survey.configuration()?.voters, voters.count <= 2, voters.contains(identity.memberID)
+        else { throw .lost(loss) }
+        let isCut = salvage.isCut || survey.mark?.hasLostEntries == true
+        let isAllRead = salvage.last.index <= salvage.kept.index || voters.count == 2
+        guard isCovered || isCut && isAllRead && !survey.needsSalvage else { throw .lost(loss) }
+        (found.promises, isUnaided) = (salvage.promises(through: salvage.kept), true)
+        guard case .logShort = loss else { return replaceLog(survey, of: identity, found) }
+        // What is left of the log continues the database. Only a raised revision needs a mark.
+        if survey.isSoleVoter(identity.memberID), !survey.hasEveryEntry { mark = found }
     }
 
     /// What is known of the promises of a member whose loss has just been found.
@@ -162,9 +176,10 @@ extension StartPlan {
         }
         if isForced {
             steps.append("removes all other members")
-        } else if mark != nil {
+        } else if mark != nil, !isUnaided {
             steps.append("heals from the other members")
         }
+        if mark?.hasLostEntries == true { steps.append("raises the revision above all that may be lost") }
         return steps
     }
 }

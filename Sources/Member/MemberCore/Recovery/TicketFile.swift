@@ -36,11 +36,8 @@ struct TicketFile {
     func write() throws(BootError) {
         let words = [ticket.map { String($0, radix: 16) } ?? "spent", proof?.text].compactMap(\.self)
         let lines = [words.joined(separator: " "), claim?.text].compactMap(\.self)
-        do throws(DiskError) {
-            try disk.replace(path, by: Array((lines.joined(separator: "\n") + "\n").utf8))
-        } catch {
-            throw .disk(error)
-        }
+        let bytes = Array((lines.joined(separator: "\n") + "\n").utf8)
+        try onDisk { () throws(DiskError) in try disk.replace(path, by: bytes) }
     }
 }
 

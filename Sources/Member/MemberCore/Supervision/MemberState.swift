@@ -1,3 +1,4 @@
+import Backend
 import MVCC
 import Raft
 import Store
@@ -29,6 +30,8 @@ package struct MemberState {
     var hasGrown = false
     var isAuthEnabled = false
     var isCompactionHeldBack = false
+    var isDamaged = false
+    var durableIndex: LogIndex?
 
     /// Nil while --members-file cannot be used.
     package var list: MemberList?
@@ -55,6 +58,7 @@ package struct MemberState {
         (doubtCount, isAuthEnabled) = (store.doubtfulEntries.count, store.auth.isEnabled)
         (alarms, hasGrown) = (store.alarms.list(), store.alarms.hasGrown)
         isCompactionHeldBack = keyspace.isCompactionHeldBack
+        (isDamaged, durableIndex) = (keyspace.environment.damage != nil, status.durableIndex)
     }
 
     var leads: Bool { leader == localID }

@@ -69,6 +69,10 @@ package enum PeerReport: Equatable, Sendable {
         /// The members that it has called with success; none while it heals or its disk stalls. Nil if it
         /// does not tell.
         package var reached: Set<MemberID>?
+        /// Whether it knows of damage in its database.
+        package var isDamaged = false
+        /// The last entry that its WAL has. Nil if it does not tell.
+        package var durableIndex: LogIndex?
         /// Its --leader-priority while it leads or could, and otherwise 0.
         package var leaderPriority: UInt = 0
         /// Whether the leadership has moved to it or from it of late, and has to stay where it is.

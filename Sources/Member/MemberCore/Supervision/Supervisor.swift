@@ -104,6 +104,7 @@ package struct Supervisor {
         (report.hasRoom, report.isReclaiming) = (state.space.hasRoom, reclaiming?.isClaimed == true)
         (report.listChecksum, report.departure) = (state.list?.checksum, departure?.announcement ?? .staying)
         report.reached = state.healing == nil && state.health.countsForQuorum ? state.connected : []
+        (report.isDamaged, report.durableIndex) = (state.isDamaged, state.durableIndex)
         report.replacesMembers = state.obstacleToSuccessors == nil
         report.leaderPriority = preference.toldPriority(state)
         report.pinsLeader = preference.pinsLeader(state, at: now)

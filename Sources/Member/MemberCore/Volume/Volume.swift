@@ -8,7 +8,8 @@ import Raft
 ///
 /// It removes only what a checkpoint has made a spare, which is a position that the WAL has recorded and a
 /// sound database has reached. Files that were set aside as damaged stay, because they may be the last copy
-/// of something.
+/// of something. Before the newest snapshot goes, `verify` reads the whole database, and says whether that is
+/// sound.
 package struct Volume: Sendable {
     /// --max-snapshots and --max-wals. With 0 no file of that kind is ever removed.
     package struct Limits: Sendable {
@@ -53,10 +54,11 @@ package struct Volume: Sendable {
     private func path(of snapshot: SnapshotSummary) -> String { snapshots.path(of: snapshot.metadata.id) }
 
     /// Nothing behind `checkpoint` may be removed, nor the `held` snapshots, which are being sent. `database`
-    /// is what the database has in use, and `growth` what it is about to take of the free space.
+    /// is what the database has in use, and `growth` what it is about to take of the free space. Only
+    /// `canRebuild` depends on the WAL's `foundation`.
     package func survey(
         checkpoint: LogIndex, newest: SnapshotSummary?, database: PackedSize, growth: PackedSize = 0,
-        held: Set<EntryID> = []
+        held: Set<EntryID> = [], foundation: LogIndex = LogIndex(0)
     ) -> VolumeSurvey {
         var survey = VolumeSurvey(
             segment: segmentSize, free: free(at: snapshots.path) - growth, walFree: free(at: walFolder))
@@ -70,12 +72,13 @@ package struct Volume: Sendable {
             survey.releasingIndex = names.dropFirst(first + 1).first?.firstIndex
         }
         let newest = newest.flatMap { has($0) ? $0 : nil }
-        if let newest, let oldest = names.first, oldest.firstIndex <= newest.metadata.id.index {
+        let span = LogSpan(first: names.first?.firstIndex ?? LogIndex(.max), foundation: foundation)
+        if let newest, span.continues(newest.metadata.id.index) {
             let since = names[SegmentName.releasedCount(of: names, by: newest.metadata.id.index)...]
             survey.copy = min(PackedSize(newest.joinedSize) + segments(since).size, database)
             survey.canRebuild = true
         } else {
-            survey.canRebuild = names.first?.firstIndex == LogIndex(0)
+            survey.canRebuild = span.continues(LogIndex(0))
         }
         if limits.snapshotsMax > 0 { measureSnapshots(through: checkpoint, newest, held, &survey) }
         return survey
@@ -94,31 +97,32 @@ package struct Volume: Sendable {
         return report(removed)
     }
 
-    /// The same, and then the newest snapshot if the volume is still nearly full. The database has to be
-    /// sound.
+    /// The same, and then the newest snapshot if the volume is still nearly full.
     @discardableResult
-    package func makeRoom(by survey: VolumeSurvey, growth: PackedSize = 0) -> Bool {
+    package func makeRoom(by survey: VolumeSurvey, growth: PackedSize = 0, verify: () -> Bool) -> Bool {
         let hasRemoved = removeOlderFiles(by: survey, growth: growth)
         let free = free(at: snapshots.path) + (growth > 0 ? 0 : survey.unfinished)
-        guard free < growth + survey.snapshotMargin, free + survey.newestSnapshot.size >= growth else {
-            return hasRemoved
-        }
+        guard free < growth + survey.snapshotMargin, free + survey.newestSnapshot.size >= growth,
+            !survey.newestSnapshot.paths.isEmpty, verify()
+        else { return hasRemoved }
         return report(survey.newestSnapshot.paths.filter { (try? disk.remove($0)) != nil }) || hasRemoved
     }
 
-    /// Makes room for a second copy of the database, of this size.
-    package func makeRoom(forDatabaseOf size: PackedSize, checkpoint: LogIndex) {
+    /// Makes room for a second copy of the database, of this size. That copy would fail at any damage, so no
+    /// spare goes for it unless the database is sound.
+    package func makeRoom(forDatabaseOf size: PackedSize, checkpoint: LogIndex, verify: () -> Bool) {
         let found = survey(checkpoint: checkpoint, newest: snapshot(through: checkpoint), database: size)
-        makeRoom(by: found, growth: size)
+        guard leastFree < found.reserve + size, verify() else { return }
+        makeRoom(by: found, growth: size) { true }
     }
 
     /// Removes spares after a write of the WAL has found no space. The newest snapshot goes if the others
     /// have freed less than a segment.
-    package func makeRoomForWAL(checkpoint: LogIndex) -> Bool {
+    package func makeRoomForWAL(checkpoint: LogIndex, verify: () -> Bool) -> Bool {
         var found = survey(checkpoint: checkpoint, newest: snapshot(through: checkpoint), database: 0)
         if !found.isShared { (found.olderSnapshots, found.newestSnapshot) = (.init(), .init()) }
         (found.copy, found.unfinished) = (segmentSize, 0)
-        return makeRoom(by: found)
+        return makeRoom(by: found, verify: verify)
     }
 
     /// Removes the older snapshots while all together take more than `size`.

@@ -23,12 +23,15 @@ package struct VolumeWatch {
     private var newest: SnapshotSummary?
     private var appliedBytes = 0
     private var hasWarned = false
+    private var hasMetDamage = false
     private var restEnd = Duration.zero
     package private(set) var survey: VolumeSurvey?
     /// The time after which the driver has to call `SnapshotWorker.look` again.
     package private(set) var interval = quietInterval
 
-    package init(_ volume: Volume, backlogs: Backlogs, _ settings: MemberSettings) {
+    /// `foundation` is that of the `Boot`.
+    package init(_ volume: Volume, backlogs: Backlogs, _ settings: MemberSettings, foundation: LogIndex) {
+        backlogs.status.beginRestore(to: foundation)
         (self.volume, self.backlogs) = (volume, backlogs)
         retryTime = settings.heartbeatInterval * settings.replica.limits.snapshotRetryTicks
         load = WriteLoad(backlogs.pacer.limits, at: backlogs.pacer.now)
@@ -59,10 +62,13 @@ package struct VolumeWatch {
         return survey.releasingIndex.map { $0 < status.appliedIndex } == true
     }
 
-    /// True for a while after a file has failed or was given up.
-    var isResting: Bool { backlogs.pacer.now < restEnd }
+    /// True for a while after a file has failed or was given up, or for as long as the damage stays that it
+    /// has failed at.
+    var isResting: Bool { backlogs.pacer.now < restEnd || hasMetDamage && isDamaged }
 
-    mutating func rest() { restEnd = backlogs.pacer.now + retryTime }
+    var isDamaged: Bool { backlogs.keyspace.environment.damage != nil }
+
+    mutating func rest() { (restEnd, hasMetDamage) = (backlogs.pacer.now + retryTime, isDamaged) }
 
     /// Whether the file of this snapshot is gone, perhaps for its space.
     func hasLost(_ snapshot: EntryID) -> Bool {
@@ -94,7 +100,9 @@ package struct VolumeWatch {
             if let sizeMax, volume.limitSnapshots(by: found, to: sizeMax) {
                 found = measure(checkpoint, held)
             }
-            if volume.makeRoom(by: found) { found = measure(checkpoint, held) }
+            if volume.makeRoom(by: found, verify: backlogs.keyspace.environment.verify) {
+                found = measure(checkpoint, held)
+            }
         }
         (survey, status.volume) = (found, found)
         warn(of: found)
@@ -103,7 +111,8 @@ package struct VolumeWatch {
     private func measure(_ checkpoint: LogIndex?, _ held: Set<EntryID>) -> VolumeSurvey {
         var found = volume.survey(
             checkpoint: checkpoint ?? LogIndex(0), newest: newest,
-            database: backlogs.keyspace.environment.packedSizeInUse, held: held)
+            database: backlogs.keyspace.environment.packedSizeInUse, held: held, foundation: status.foundation
+        )
         if checkpoint == nil { found.releasingIndex = nil }
         return found
     }

@@ -35,7 +35,10 @@ package struct Journaler: ~Copyable, Sendable {
 
     /// Lets spares go before a write fails for lack of space, and bounds the claims of other members.
     package mutating func keep(within volume: Volume, _ backlogs: Backlogs) {
-        log.makeRoom = { backlogs.status.checkpoint.map(volume.makeRoomForWAL(checkpoint:)) ?? false }
+        log.makeRoom = {
+            guard let checkpoint = backlogs.status.checkpoint else { return false }
+            return volume.makeRoomForWAL(checkpoint: checkpoint, verify: backlogs.keyspace.environment.verify)
+        }
         databaseSize = { UInt64(backlogs.keyspace.environment.sizeOnDisk.bytes) }
     }
 

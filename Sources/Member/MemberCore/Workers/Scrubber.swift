@@ -47,7 +47,10 @@ package struct Scrubber {
     }
 
     private func readDatabase() -> [Damage]? {
-        do throws(BackendError) { return try environment.scrub(goesOn: goesOn) ? [] : nil } catch {
+        do throws(BackendError) {
+            guard try environment.scrub(goesOn: goesOn) else { return nil }
+            return environment.damage.map { [Damage(text: describe($0))] } ?? []
+        } catch {
             return error.isDamage ? [Damage(text: describe(error))] : nil
         }
     }

@@ -182,12 +182,14 @@ package struct SnapshotWorker {
         leaveOut(into: &outbox)
     }
 
-    /// The file that was due could not be written. The WAL does not wait for it, unless the database may be
-    /// the reason.
+    /// The file that was due could not be written. The WAL does not wait for it, unless the database
+    /// fails in a way that may pass. Damage stays, and the WAL would fill the volume meanwhile.
     package mutating func failed(_ error: any Error, into outbox: inout Outbox) {
         logger.error("failed to save snapshot", metadata: ["error": "\(error)"])
         for member in peers.failed() { outbox.send(.replica(.snapshotForPeer(.failed(member)))) }
-        if error is DiskError || error is JournalError { return gaveUp(into: &outbox) }
+        if error is DiskError || error is JournalError || watch?.isDamaged == true {
+            return gaveUp(into: &outbox)
+        }
         dueCount -= 1
         fail(into: &outbox)
     }

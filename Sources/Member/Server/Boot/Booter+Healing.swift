@@ -12,10 +12,10 @@ extension Booter {
 
     /// A member that has no WAL gets the id that a cluster of its members would be bootstrapped with.
     func consentToForce(_ survey: DirectorySurvey) -> DirectoryRecovery.Consent {
-        if let identity = survey.identity { return .granted(identity) }
+        if let identity = survey.identity { return .granted(.init(identity)) }
         let sole = survey.members.count == 1 ? survey.members[0].id : nil
         guard let own = NamedPeer(configuration).id(among: survey.members) ?? sole else { return .denied }
-        return .granted(LogMetadata(memberID: own, clusterID: clusterID(of: survey.members.map(\.id))))
+        return .granted(.init(LogMetadata(memberID: own, clusterID: clusterID(of: survey.members.map(\.id)))))
     }
 
     /// Probes the other members for a `HealingStart` until it has decided.
@@ -27,7 +27,7 @@ extension Booter {
             let responses = probe(start.peers(survey).flatMap(\.urls), .plain)
             if !survey.hasLog, (try? DurableLog.exists(in: directory.wal)) == true { return .surveyAgain }
             switch start.decide(survey, responses) {
-            case .heal(let identity): return .granted(identity)
+            case .heal(let grant): return .granted(grant)
             case .wait(let awaited) where namePatience > .zero:
                 if reminder.isDue(awaited) { report(awaited, survey) }
                 Thread.pause(for: Self.roundPause)

@@ -21,8 +21,6 @@ struct BootstrapRestore {
     private(set) var failure: String?
     private var searchDue = MonotonicTime.now()
 
-    /// Clients may have seen revisions that the archive lacks, and must not meet them again.
-    private static let revisionBump: Int64 = 1_000_000_000
     private static let searchPause = Duration.seconds(5)
 
     /// Nil if no restore is asked for.
@@ -79,7 +77,9 @@ struct BootstrapRestore {
         var plan = RestorePlan(
             source: source, dataDirectory: directory.root, members: bootstrap.founders,
             localID: bootstrap.localID)
-        (plan.target, plan.walDirectory, plan.bumpRevision) = (target, directory.wal, Self.revisionBump)
+        (plan.target, plan.walDirectory, plan.bumpRevision) = (
+            target, directory.wal, RevisionBump.usualAmount
+        )
         plan.compression = compression
         do throws(TransferError) {
             let restore = Restore(plan)

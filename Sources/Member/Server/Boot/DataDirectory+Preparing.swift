@@ -1,6 +1,7 @@
-import FileOwner
 import Glibc
+import Journal
 import MemberCore
+import Transfer
 
 /// What the daemon does with its data directory before the recovery reads it.
 extension DataDirectory {
@@ -15,51 +16,18 @@ extension DataDirectory {
 
     /// Creates missing folders (mode 0700) and checks that files can be created in them.
     func prepare() throws(BootError) {
-        for path in [root, member, snapshots, Self.parent(of: wal)] { try makeDirectory(path) }
+        for path in [root, member, snapshots, parent(of: wal)] { try makeFolder(path) }
         // Above a mount point the member may have no right to write.
-        let logHome = unsafe access(wal, F_OK) == 0 ? wal : Self.parent(of: wal)
+        let logHome = unsafe access(wal, F_OK) == 0 ? wal : parent(of: wal)
         for path in [root, member, snapshots, logHome] { try probe(path) }
     }
 
-    static func parent(of path: String) -> String {
-        guard let slash = path.lastIndex(of: "/") else { return "." }
-        return slash == path.startIndex ? "/" : String(path[..<slash])
-    }
-
-    private func makeDirectory(_ path: String) throws(BootError) {
+    private func makeFolder(_ path: String) throws(BootError) {
         var status = stat()
-        if unsafe stat(path, &status) == 0 {
-            guard status.st_mode & S_IFMT == S_IFDIR else {
-                throw .system("cannot use data directory: \(path) is not a directory")
-            }
-            return
+        if unsafe stat(path, &status) == 0, status.st_mode & S_IFMT != S_IFDIR {
+            throw .system("cannot use data directory: \(path) is not a directory")
         }
-        if errno == ENOENT {
-            let above = Self.parent(of: path)
-            if above != path { try makeDirectory(above) }
-            if unsafe mkdir(path, 0o700) == 0 {
-                leaveToOwner(path)
-                return try sync(above)
-            }
-            if errno == EEXIST { return }
-        }
-        throw .system("cannot access data directory: mkdir \(path): \(text(of: errno))")
-    }
-
-    /// Syncs a folder, so that a power cut cannot remove a new data directory.
-    private func sync(_ path: String) throws(BootError) {
-        let descriptor = unsafe open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        // One may be allowed to make names in a folder that one may not read.
-        if descriptor < 0, errno == EACCES { return }
-        guard descriptor >= 0 else {
-            throw .system("cannot access data directory: open \(path): \(text(of: errno))")
-        }
-        defer { close(descriptor) }
-        while fsync(descriptor) != 0 {
-            guard errno == EINTR else {
-                throw .system("cannot access data directory: sync \(path): \(text(of: errno))")
-            }
-        }
+        do { try makeDirectory(path) } catch { throw .system("cannot access data directory: \(error)") }
     }
 
     private func probe(_ path: String) throws(BootError) {

@@ -1,11 +1,8 @@
-import Backend
 import DaemonConfiguration
 import Glibc
-import Journal
 import MemberCore
 import Raft
 import Store
-import Transfer
 import Wire
 
 /// Tells an operator what to do for a member that has lost a part of its state.
@@ -17,64 +14,52 @@ struct LossAdvice {
     let directory: DataDirectory
     let probe: ([String]) -> [String: PeerReport]
 
-    /// A file of the data directory that can be read to its end.
-    private struct Remnant {
-        let path: String
-        var index: UInt64 = 0
-        var members: [ClusterMember] = []
-
-        init?(path: String) {
-            self.path = path
-            let read: Void? = try? StateSource(path: path).forEach { bucket, key, value in
-                if bucket == .members, let member = ClusterMember(json: value.copied()) {
-                    members.append(member)
-                } else if bucket == .meta, key.copied() == Array("consistent_index".utf8) {
-                    index = value.copied().reduce(0) { $0 << 8 | UInt64($1) }
-                }
-                return true
-            }
-            if read == nil || members.isEmpty { return nil }
-        }
-    }
-
-    /// It reads the database, which therefore must be closed.
+    /// `survey` is nil if the directory cannot be read.
     func text(_ survey: DirectorySurvey?) -> String {
-        let remnant = newestRemnant()
-        let (remedy, isRestore) = remedy(remnant, survey)
-        guard let last = survey?.holding?.last.index.rawValue else { return remedy }
-        // A restore reads only the remnant, and a forced start the WAL behind it too.
-        if isRestore, last > remnant?.index ?? 0 {
-            return "If the missing or damaged file cannot be put back, start this member, the only voter of "
-                + "its cluster, once with `--force-new-cluster`. That keeps all up to index \(last), and the "
-                + "old WAL. If a backup is newer, restore that instead: \(restore("FILE"))"
+        let running = askOthers(besides: survey?.members ?? [], survey)
+        let members = running ?? survey?.members ?? []
+        let own = survey?.localID ?? identity(among: members) ?? (members.count == 1 ? members[0].id : nil)
+        let replacement = Replacement(of: own, among: members, configuration).text
+        let (begin, backup) = ("If the missing or damaged file cannot be put back, ", restore("FILE"))
+        if let survey, survey.isSoleVoter(own),
+            running?.contains(where: { !$0.isLearner && $0.id != own }) != true
+        {
+            let remedy = rescue(survey) ?? "restore a backup: " + backup
+            return begin + "go on with this member, the only voter of its cluster: " + remedy
         }
-        return remedy + ". If no other member and no backup has more, one start with --force-new-cluster "
-            + "goes on alone with all up to index \(last)"
+        let lastResort =
+            survey.flatMap(lastResort).map { ". If no other member and no backup has more, " + $0 } ?? ""
+        if members.count > 1 || !namedPeers.isEmpty || survey?.configuration()?.members.count ?? 0 > 1 {
+            let warning = "do not restore this member alone, which would bootstrap a second cluster; "
+            return begin + warning + replacement + lastResort
+        }
+        return begin + "and the cluster has other voters, \(replacement). Only if this was its only voter, "
+            + "restore a backup: \(backup)" + lastResort
     }
 
-    /// `isRestore` is true if the advice is to restore the remnant.
-    private func remedy(_ remnant: Remnant?, _ survey: DirectorySurvey?) -> (text: String, isRestore: Bool) {
-        let members = askOthers(besides: remnant?.members ?? [], survey) ?? remnant?.members ?? []
-        let own = identity(among: members)
-        let replacement = Replacement(of: own, among: members, configuration).text
-        let voters = members.filter { !$0.isLearner }
-        let begin = "If the missing or damaged file cannot be put back, "
-        let isSoleVoter = voters.count == 1 && (members.count == 1 || voters[0].id == own)
-        if isSoleVoter, let remnant, !mayHaveGrown(remnant) {
-            let text =
-                begin + "restore what is left of this member, the only voter of its cluster: "
-                + restore(remnant.path.shellWord + " --skip-hash-check")
-                + ". That keeps the state up to index \(remnant.index). If a backup is newer, restore that"
-            return (text, true)
+    /// The commands by which a sole voter keeps most of what its directory can still give.
+    private func rescue(_ survey: DirectorySurvey) -> String? {
+        let (root, file) = (directory.absoluteRoot, (directory.absoluteRoot + "/salvaged.db").shellWord)
+        if survey.needsSalvage {
+            return "save all that can be read, and see what is lost: `etcdutl snapshot export --salvage "
+                + "--wal-dir=\(directory.wal.shellWord) \(root.shellWord) \(file)`. Then " + restore(file)
         }
-        if members.isEmpty ? !namedPeers.isEmpty : !isSoleVoter {
-            let warning = "do not restore this member alone, which would bootstrap a second cluster; "
-            return (begin + warning + replacement, false)
+        // A restore reads only the database, and a forced start the snapshots and the WAL too.
+        guard survey.databaseIndex > LogIndex(0), survey.damage == nil,
+            survey.databaseIndex >= survey.holding?.last.index ?? LogIndex(0)
+        else { return lastResort(survey).map { $0 + ", or restore a backup: " + restore("FILE") } }
+        return "restore what is left: " + restore((root + "/member/snap/db").shellWord + " --skip-hash-check")
+            + ". That keeps all up to index \(survey.databaseIndex.rawValue), as --force-new-cluster does"
+            + ". If a backup is newer, restore that"
+    }
+
+    private func lastResort(_ survey: DirectorySurvey) -> String? {
+        if survey.needsSalvage {
+            return "`etcdutl snapshot export --salvage` saves what can be read of this one"
         }
-        let text =
-            begin + "and the cluster has other voters, \(replacement). Only if this was its only voter, "
-            + "restore a backup: \(restore("FILE"))"
-        return (text, false)
+        return survey.holding.map {
+            "one start with --force-new-cluster goes on alone with all up to index \($0.last.index.rawValue)"
+        }
     }
 
     /// The restored member goes into a folder of the data directory, because that may be a mount point, and
@@ -108,31 +93,5 @@ struct LossAdvice {
         return PeerReports(probe(urls), about: survey).running.map(\.members).first {
             identity(among: $0) != nil
         }
-    }
-
-    private func newestRemnant() -> Remnant? {
-        let snapshots = SnapshotDirectory(DataDirectory(root: directory.absoluteRoot, wal: "").snapshots)
-        let database = Remnant(path: snapshots.path + "/db")
-        let later = ((try? snapshots.snapshots()) ?? []).filter { $0.index.rawValue > database?.index ?? 0 }
-        for id in later {
-            if let snapshot = Remnant(path: snapshots.path(of: id)) { return snapshot }
-        }
-        return database
-    }
-
-    /// Whether the log, as far as it can be read, changes the members after the state of `remnant`.
-    private func mayHaveGrown(_ remnant: Remnant) -> Bool {
-        guard var reader = try? LogReader(in: directory.wal) else { return false }
-        while let record = try? reader.next() {
-            let content = try? reader.withData { try LogContent(record.kind, decoding: $0) }
-            switch content {
-            case .entry(let id, let kind, _) where kind != .normal && id.index.rawValue > remnant.index:
-                return true
-            case .snapshot(let snapshot) where snapshot.id.index.rawValue > remnant.index:
-                if snapshot.configuration?.voters.count ?? 0 > 1 { return true }
-            default: continue
-            }
-        }
-        return false
     }
 }

@@ -1,5 +1,6 @@
 import DaemonConfiguration
 import Glibc
+import Journal
 import MemberCore
 import Pacing
 import Peers
@@ -25,6 +26,9 @@ extension StartCheck {
                     continue
                 }
                 data.add(.fact, "\(directory.absoluteRoot) \(describe(survey, plan))")
+                if let damage = survey.damage {
+                    data.add(.warning, "\(damage). Unless its peers repair that, the member serves the rest")
+                }
                 return survey
             } catch {
                 failure = error
@@ -65,7 +69,7 @@ extension StartCheck {
 
     private mutating func checkPermissions() {
         let folders = [
-            directory.root, directory.member, directory.snapshots, DataDirectory.parent(of: directory.wal),
+            directory.root, directory.member, directory.snapshots, parent(of: directory.wal),
         ]
         let files = [directory.wal, directory.database].filter { FileStamp($0) != nil }
         for path in folders.map(Self.nearestExisting) + files where unsafe access(path, R_OK | W_OK) != 0 {
@@ -78,7 +82,7 @@ extension StartCheck {
 
     /// The path itself, or the folder in which a start would create it.
     private static func nearestExisting(_ path: String) -> String {
-        let above = DataDirectory.parent(of: path)
+        let above = parent(of: path)
         return unsafe access(path, F_OK) != 0 && errno == ENOENT && above != path
             ? nearestExisting(above) : path
     }

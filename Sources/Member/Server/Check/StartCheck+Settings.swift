@@ -1,5 +1,6 @@
 import DaemonConfiguration
 import Glibc
+import Journal
 import MemberCore
 import Net
 import Store
@@ -39,7 +40,7 @@ extension StartCheck {
     /// The reason why a file can neither be written nor be created, or nil if it can.
     private func obstacle(toWriting path: String) -> String? {
         if unsafe access(path, W_OK) == 0 { return nil }
-        let folder = DataDirectory.parent(of: path)
+        let folder = parent(of: path)
         if errno == ENOENT, unsafe access(folder, W_OK | X_OK) == 0 { return nil }
         let reason = errno
         // A start makes the data directory before it opens the audit log.

@@ -1,5 +1,6 @@
 import Backend
 import Glibc
+import Invariants
 import Journal
 import Logging
 import MemberCore
@@ -13,10 +14,10 @@ import Synchronization
 /// (`PromiseFile`).
 ///
 /// To the files, the clients and the other members this is a crash, which loses nothing. The thread that has
-/// found the damage never goes on, so nothing that depends on it is answered, stored or sent.
+/// found the damage never goes on, so nothing that depends on it is answered, stored or sent. But while
+/// nothing could give the database back, the member serves on, and that thread gets an error.
 final class Healing: Sendable {
     enum Damage {
-        case database(BackendError)
         case log(reason: String, Promises?)
         /// What a healing member has kept is not the state of its cluster.
         case state(reason: String)
@@ -28,6 +29,13 @@ final class Healing: Sendable {
     private let bell: Doorbell
     private let damage = Mutex<Damage?>(nil)
     private let mayRestart: Atomic<Bool>
+    /// True while the database is known to be damaged, and nothing can replace it.
+    private let isUnrepairable = Atomic(false)
+    /// Asks the peers whether they have all of this member's data, and can do without it for a while.
+    let isCovered = StoredCallback<@Sendable () -> Bool>()
+
+    /// How often a member with a damaged database looks for a way to repair it.
+    private static let retryInterval = Duration.seconds(3)
 
     /// Unless it `mayRestart` the member ends instead, with status 1.
     init(directory: DataDirectory, identity: LogMetadata, mayRestart: Bool, fatal: FatalError)
@@ -42,14 +50,44 @@ final class Healing: Sendable {
 
     /// Has a thread of its own, because the new program would inherit the low priority of some others.
     func watch(_ environment: Environment) throws(NetError) {
+        // The start has just looked for a repair of the damage that it has met.
+        isUnrepairable.store(environment.damage != nil, ordering: .releasing)
         let thread = try Thread(name: "healing") { [self] in
+            var tried: [EntryID]?
             while true {
-                bell.wait()
+                _ = bell.wait(timeout: environment.damage == nil ? nil : Self.retryInterval)
                 if let found = damage.withLock({ $0 }) { heal(found) }
+                if let error = environment.damage { repair(error, &tried) } else { tried = nil }
+                isUnrepairable.store(tried != nil, ordering: .releasing)
             }
         }
         thread.detach()
-        environment.onDamage { [self] error in found(.database(error)) }
+        environment.onDamage { [self] _ in
+            while !isUnrepairable.load(ordering: .acquiring), environment.damage != nil {
+                bell.ring()
+                Thread.pause(for: .milliseconds(1))
+            }
+        }
+    }
+
+    /// Returns if nothing can give the database back. `tried` are the snapshots that were found not to, which
+    /// takes a reading of the whole WAL.
+    private func repair(_ error: BackendError, _ tried: inout [EntryID]?) {
+        let (logger, snapshots) = (
+            fatal.log.logger, (try? SnapshotDirectory(directory.snapshots).snapshots()) ?? []
+        )
+        let fields: Logger.Metadata = ["path": "\(directory.database)", "error": "\(error)"]
+        if isCovered.body?() == true
+            || snapshots != tried && DirectoryRecovery(existing: directory, logger: logger).canRebuild
+        {
+            DamageMark(in: directory).set(reason: "\(error)")
+            restart("the database is damaged; the member starts again to rebuild it", fields)
+            fatal("\(error). Start the member again, which rebuilds the database")
+        }
+        guard exchange(&tried, with: snapshots) == nil else { return }
+        logger.error(
+            "the database is damaged, and nothing can replace it; the member serves the rest",
+            metadata: fields)
     }
 
     func found(_ found: Damage) -> Never {
@@ -68,12 +106,6 @@ final class Healing: Sendable {
 
     private func heal(_ damage: Damage) -> Never {
         switch damage {
-        case .database(let error):
-            DamageMark(in: directory).set(reason: "\(error)")
-            restart(
-                "the database is damaged; the member starts again to rebuild it",
-                ["path": "\(directory.database)", "error": "\(error)"])
-            fatal("\(error). Start the member again, which rebuilds the database")
         case .state(let reason):
             mark(reason) { try PromiseFile.markState(in: directory, of: identity, on: SystemDisk()) }
             restart(

@@ -38,10 +38,20 @@ final class HealingProgress: Sendable {
         registry.computed("etcd_server_is_healing", "1 while this member gets back data that it has lost.")
             .compute { [weak self] in self?.isUnderWay == true ? 1 : 0 }
         // Only a start makes them, so a member that has none never touches its disk for this.
-        let copies = [directory.database + ".broken", DurableLog.brokenPath(of: directory.wal)]
+        let databases = ((try? SystemDisk().list(directory.snapshots)) ?? []).filter {
+            $0.hasPrefix("db.broken")
+        }
+        let copies =
+            (databases.map { directory.snapshots + "/" + $0 } + [DurableLog.brokenPath(of: directory.wal)])
             .filter(Self.exists)
         registry.computed("etcd_disk_broken_copies", "Damaged databases and WALs that are kept aside.")
             .compute { Double(copies.count(where: Self.exists)) }
+        let mayHaveLost = isHealing || Self.exists(directory.lostWrites)
+        registry.computed(
+            "etcd_server_has_lost_writes",
+            "1 from a known loss of writes until member/lost-writes is deleted."
+        )
+        .compute { mayHaveLost && Self.exists(directory.lostWrites) ? 1 : 0 }
     }
 
     private static func exists(_ path: String) -> Bool { unsafe access(path, F_OK) == 0 }
@@ -87,6 +97,10 @@ final class HealingProgress: Sendable {
                 logger.error(
                     "a majority had lost the end of its logs; the cluster goes on with the furthest one",
                     metadata: ["writes-lost-after-index": .stringConvertible(index.rawValue)])
+                let text =
+                    "writes behind index \(index.rawValue) may be lost, and their revisions are used again"
+                // The server's log has said the same.
+                try? directory.noteLostWrites(text, on: SystemDisk())
             }
             logger.info("the member has healed")
         }

@@ -1,6 +1,7 @@
 import Backend
 import DaemonConfiguration
 import HTTP
+import Invariants
 import Journal
 import Logging
 import MVCC
@@ -129,7 +130,7 @@ final class Member: Sendable {
         let settings = settings(lastSnapshot: booted.lastSnapshot)
         let replica = try Replica(settings.replica, start: booted.start)
         let state = booted.state
-        let (environment, newestFile) = (booted.environment, booted.newestFile)
+        let (environment, newestFile, foundation) = (booted.environment, booted.newestFile, booted.foundation)
         let fail = FailureEnd(booted.start, store.membership, configuration, telemetry.fatal, healing)
         try startCatchUp(booted.metadata)
         let journaler = OwnershipTransfer(journaler(of: booted.intoLog()))
@@ -153,7 +154,8 @@ final class Member: Sendable {
             var worker = SnapshotWorker(
                 directory: snapshots, checkpoint: settings.replica.lastSnapshot, newest: newestFile,
                 snapshotsMax: volume.limits.snapshotsMax,
-                watch: VolumeWatch(volume, backlogs: links.backlogs, settings), logger: telemetry.logger)
+                watch: VolumeWatch(volume, backlogs: links.backlogs, settings, foundation: foundation),
+                logger: telemetry.logger)
             worker.history = { store.membership.history }
             var thread = SnapshotThread(
                 worker, in: directoryWatch, links: links, metrics: telemetry.metrics.snapshots)
@@ -228,12 +230,25 @@ final class Member: Sendable {
     {
         let keptState = healing?.hasKeptState == true ? healing : nil
         links.status.isStateUnproved = keptState != nil
+        if configuration.mayHeal { healing?.isCovered.set { [self] in isCovered } }
         return SupervisorDriver.Start(
             disk: diskFacts, progress: progress, proof: proof, rootPassword: rootPassword,
             keptState: keptState
         ) { [threads, telemetry] in
             do { try threads.start("ready", published) } catch { telemetry.fatal("\(error)") }
         }
+    }
+
+    /// Probes the peers as a start would that has to give the database up.
+    private var isCovered: Bool {
+        let (members, index) = (store.membership.members, links.status.appliedIndex)
+        guard members.canSpare(localID), !progress.isUnderWay else { return false }
+        let responses = PeerReport.ask(
+            members.filter { $0.id != localID }.flatMap(\.peerURLs), .plain,
+            security: security.calling?.identity,
+            within: PeerReport.timeout + configuration.latencyAllowance * 2)
+        let reports = PeerReports(responses, for: Provenance(store.membership, last: nil))
+        return HealingStart.isCovered(localID, through: index, among: members, reports)
     }
 
     /// Starts the thread that serves the peer port, and drives the supervisor.

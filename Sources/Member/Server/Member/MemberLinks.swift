@@ -30,8 +30,9 @@ struct MemberLinks: Sendable {
     {
         status = MemberStatus(loopCount: loopCount)
         switchboard = try Switchboard(
-            loopCount: loopCount, passwordThreads: Processors.passwordThreads, keyspace: store.keyspace,
-            flushing: flushing)
+            loopCount: loopCount, passwordThreads: Processors.passwordThreads,
+            flushDemand: FlushDemand(keyspace: store.keyspace, policy: flushing, membership: store.membership)
+        )
         backlogs = Backlogs(pacer, keyspace: store.keyspace, status: status)
         (disk, cachedDisk) = (SystemDisk(pacer: pacer, sparesCache: true), SystemDisk(pacer: pacer))
         loadedSnapshot = LoadedSnapshot(compression: store.keyspace.environment.compression)

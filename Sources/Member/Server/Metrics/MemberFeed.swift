@@ -54,6 +54,10 @@ final class MemberFeed: Sendable {
         disk.databaseBytes.compute { Double(sizes.current.total) }
         disk.databaseBytesInUse.compute { Double(sizes.current.inUse) }
         disk.databaseFileBytes.compute { Double(keyspace.environment.sizeOnDisk.bytes) }
+        disk.damagedRecords.compute {
+            let environment = keyspace.environment
+            return Double(environment.damagedRecords.count + (environment.isDamageConfined ? 0 : 1))
+        }
         disk.compressibleShare.compute { keyspace.environment.trial.savedShare }
         disk.openReadTransactions.compute { Double(keyspace.environment.openReads) }
         disk.isDatabaseCold.compute { keyspace.environment.cache.isCold ? 1 : 0 }

@@ -35,7 +35,7 @@ extension PeerReport {
         static let ticket = "X-Ticket", member = "X-Name", origin = "X-Origin"
         static let claim = "X-Replaces", awaited = "X-Waiting-For", reached = "X-Reached"
         static let cluster = "X-Etcd-Cluster-Id", urls = "X-Peerurls", priority = "X-Leader-Priority"
-        static let probation = "X-Probation"
+        static let probation = "X-Probation", durable = "X-Durable-Index"
     }
 
     static let path = "/members"
@@ -98,6 +98,7 @@ extension PeerReport {
             ("room", running.hasRoom), ("reclaiming", running.isReclaiming),
             ("replacing", running.replacesMembers), ("stopping", running.departure == .waiting),
             ("going", running.departure == .going), ("pinning", running.pinsLeader),
+            ("damaged", running.isDamaged),
         ]
         let reached = running.reached?.map(\.hex).sorted().joined(separator: " ")
         let probation = running.onProbation.map(\.hex).sorted().joined(separator: " ")
@@ -108,6 +109,7 @@ extension PeerReport {
             (Name.proof, running.proof?.text), (Name.list, running.listChecksum),
             (Name.forced, forced.isEmpty ? nil : forced.joined(separator: ",")),
             (Name.reached, reached == "" ? "none" : reached),
+            (Name.durable, running.durableIndex.map { String($0.rawValue, radix: 16) }),
             (Name.probation, probation.isEmpty ? nil : probation),
             (Name.priority, running.leaderPriority == 0 ? nil : String(running.leaderPriority)),
         ]
@@ -146,6 +148,8 @@ extension PeerReport {
         running.isReclaiming = facts.contains("reclaiming")
         running.replacesMembers = facts.contains("replacing")
         running.pinsLeader = facts.contains("pinning")
+        running.isDamaged = facts.contains("damaged")
+        running.durableIndex = number(field(Name.durable)).map { LogIndex($0) }
         running.leaderPriority = field(Name.priority).flatMap { UInt($0) } ?? 0
         running.departure =
             facts.contains("going") ? .going : facts.contains("stopping") ? .waiting : .staying

@@ -73,7 +73,8 @@ struct FailureEnd: Sendable {
                 + "before the next start, which checks the log"
         case .databaseNotRead(let error):
             "the database could not be read: \(describe(error)). Check the disk and start the member "
-                + "again; if the database is damaged, replace the member"
+                + "again. If it cannot repair its database, replace the member, or save what is left with "
+                + "`etcdutl snapshot export --salvage`"
         case .entryNotApplied(let error): "\(error)"
         case .snapshotNotInstalled(let path, let error):
             "snapshot \(path) could not be installed: \(error). Check the disk and its "

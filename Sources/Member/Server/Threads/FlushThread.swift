@@ -129,7 +129,8 @@ struct FlushThread: ~Copyable {
             let (began, before) = (MonotonicTime.now(), sizes.current)
             logger.info("defragmenting", metadata: fields(before))
             if let checkpoint = links.status.checkpoint {
-                volume.makeRoom(forDatabaseOf: sizes.packed.copy, checkpoint: checkpoint)
+                volume.makeRoom(
+                    forDatabaseOf: sizes.packed.copy, checkpoint: checkpoint, verify: environment.verify)
             }
             do throws(MVCCError) {
                 try worker.defragment()
@@ -145,6 +146,7 @@ struct FlushThread: ~Copyable {
                     "finished defragmenting directory", metadata: fields(after).merging(change) { $1 })
                 switchboard.tell(waiterOf: id, .performed(id, .defragmented))
             } catch {
+                if case .backend(.unsettled) = error { end(error) }
                 logger.error("failed to defragment", metadata: ["error": "\(describe(error))"])
                 switchboard.tell(waiterOf: id, .performed(id, .failed(describe(error))))
             }

@@ -104,7 +104,7 @@ final class Switchboard: Sendable {
     let peersLoan = LoopLoan()
     let replicaAlarm: ReplicaAlarm
 
-    init(loopCount: Int, passwordThreads: Int, keyspace: Keyspace, flushing: FlushPolicy) throws(NetError) {
+    init(loopCount: Int, passwordThreads: Int, flushDemand: FlushDemand) throws(NetError) {
         invariant(
             (1..<Self.peersLoop).contains(loopCount),
             "The number of event loops, \(loopCount), does not fit into the ids of requests.")
@@ -113,7 +113,7 @@ final class Switchboard: Sendable {
         journalBell = try Doorbell()
         catchUpBell = try Doorbell()
         flushBell = try Doorbell()
-        flushDemand = FlushDemand(keyspace: keyspace, policy: flushing)
+        self.flushDemand = flushDemand
         snapshotBell = try Doorbell()
         maintenanceBell = try Doorbell()
         peersBell = try Doorbell()

@@ -198,6 +198,12 @@ struct Model {
         }
     }
 
+    /// What a member does that goes on alone after it has lost entries.
+    mutating func raiseRevision() {
+        revision += 1_000_000_000
+        compacted = revision
+    }
+
     private mutating func compact(_ target: Int64) -> Answer {
         if target <= compacted { return .refused(.compacted) }
         if target > revision { return .refused(.futureRevision) }

@@ -118,6 +118,7 @@ extension Referee {
 
     private func state(_ origin: Model, after entries: ArraySlice<Entry>) -> Model {
         entries.reduce(into: origin) { model, entry in
+            if raises.contains(entry.id) { model.raiseRevision() }
             let proposed = RequestID.of(entry).flatMap { proposals[$0]?.operation }
             if let operation = proposed ?? Self.removal(in: entry) { _ = model.execute(operation) }
         }

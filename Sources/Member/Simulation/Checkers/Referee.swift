@@ -50,6 +50,8 @@ final class Referee {
     /// The members that have no clients, because their files may be of an earlier history.
     var suspects: Set<MemberID> = []
     var lossAllowedAfter: LogIndex?
+    /// The places in the log at which a start has raised the revision. No WAL has an entry there.
+    var raises: Set<EntryID> = []
 
     init(keys: Int, minimumTTL: Int64, leases: LeaseChecker) {
         model = Model(keys: keys, minimumTTL: minimumTTL)
@@ -102,6 +104,7 @@ final class Referee {
     }
 
     private func execute(_ entry: Entry) {
+        if raises.contains(entry.id) { model.raiseRevision() }
         if entry.data.isEmpty { return }
         if !suspects.isEmpty, proposals[RequestID.of(entry) ?? 0] == nil, let forced = Self.removal(in: entry)
         {

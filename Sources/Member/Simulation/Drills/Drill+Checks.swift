@@ -112,7 +112,7 @@ extension Drill {
         if isTold, let running = member.running { member.leave(running) }
     }
 
-    private func publish(_ member: Member) {
+    func publish(_ member: Member) {
         guard let running = member.running, running.membership.member(member.id)?.clientURLs == [] else {
             return
         }

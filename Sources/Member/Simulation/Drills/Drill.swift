@@ -32,8 +32,8 @@ final class Drill {
     private var shelf: [Int: (files: DirectoryCopy, id: MemberID, contents: Contents)] = [:]
     private var backupKeys: Set<Int> = []
 
-    init(_ mode: DrillPlan.Mode, trace: Trace) throws {
-        (self.mode, cluster) = (mode, try Cluster(.drill, trace: trace))
+    init(_ mode: DrillPlan.Mode, _ scenario: Scenario = .drill, trace: Trace) throws {
+        (self.mode, cluster) = (mode, try Cluster(scenario, trace: trace))
         (machines, newest) = (cluster.members, (0, cluster.members.map(\.id)))
         for member in machines { (member.isAutomatic, member.wasDamaged) = (mode != .new, true) }
         list(machines)
@@ -117,7 +117,7 @@ final class Drill {
         member.die(.killed)
     }
 
-    private func stop(_ member: Member) {
+    func stop(_ member: Member) {
         member.isHeld = true
         member.running?.status.stop = .requested
         cluster.referee.expect(

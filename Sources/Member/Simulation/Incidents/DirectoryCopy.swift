@@ -61,7 +61,13 @@ extension Disk {
         ((try? list(folder)) ?? []).filter { (try? list(folder + "/" + $0)) == nil }.sorted()
     }
 
-    fileprivate func content(of path: String) throws(DiskError) -> [UInt8] {
+    /// The paths of all files in a folder and below it.
+    func tree(_ path: String) -> [String] {
+        guard let names = try? list(path) else { return [path] }
+        return names.flatMap { tree(path + "/" + $0) }
+    }
+
+    func content(of path: String) throws(DiskError) -> [UInt8] {
         let file = try open(path, .read)
         defer { close(file) }
         var bytes: [UInt8] = []

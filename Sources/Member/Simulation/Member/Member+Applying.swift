@@ -54,7 +54,7 @@ extension Member {
     func compare(_ running: Running) {
         running.appliesSinceCompared = 0
         // It serves nothing before it has compared its state.
-        if isHealing && isSuspect || isLeftOut { return }
+        if isHealing && isSuspect || isLeftOut || hasFlippedBit { return }
         do {
             let state = try ObservedState(running.store, reader: running.reader)
             cluster.referee.compare(state, of: id, at: running.machine.consistentIndex)

@@ -22,6 +22,7 @@ extension Member {
             if !wasDamaged { try verifySnapshotFiles() }
             let booted = try recoverOrHeal(recovery)
             isHealing = booted.isHealing
+            reportRaisedRevision(at: booted.state.consistentIndex, in: booted.state.consistentTerm)
             if booted.environment.hasCompressedValues { cluster.count(.compressedDatabaseIsOpened) }
             // A member that was removed is forced under a new id.
             if isForced, cluster.scenario.isDrill { id = booted.metadata.memberID }
@@ -94,7 +95,7 @@ extension Member {
     /// --storage-compression, which is drawn for each member and each start.
     private var isCompressing: Bool {
         var chance = Chance(seed: cluster.scenario.seed &* 1_000_003 &+ UInt64(boots << 8 | place))
-        return chance.happens(500)
+        return chance.happens(500) && !cluster.scenario.isSearchable
     }
 
     private func settings(lastSnapshot: LogIndex) -> MemberSettings {

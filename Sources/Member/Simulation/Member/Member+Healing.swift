@@ -28,7 +28,7 @@ extension Member {
         var recovery = recovery
         recovery.mayHeal = wasDamaged
         let start = healingStart.take()
-        recovery.consent = { [self] survey in isForced ? .granted(identity) : consent(survey, start) }
+        recovery.consent = { [self] survey in isForced ? .granted(.init(identity)) : consent(survey, start) }
         return try recovery.run()
     }
 
@@ -41,7 +41,7 @@ extension Member {
         cluster.note("member \(place) decides: \(decision), because \(survey.loss?.text ?? "")")
         if case .wait = decision { healingStart = start }
         guard case .heal(let granted) = decision else { return .denied }
-        cluster.referee.expect(granted == identity, "member \(place) heals under the ids of another")
+        cluster.referee.expect(granted.identity == identity, "member \(place) heals under the ids of another")
         isHealing = true
         return .granted(granted)
     }

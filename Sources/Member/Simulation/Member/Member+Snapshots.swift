@@ -32,6 +32,10 @@ extension Member {
     /// compactions and received snapshots come in between.
     private func draft(_ running: Running) {
         while !running.isDrafting, running.snapshotWorker.isDue {
+            if isOverloaded, !running.snapshotWorker.isAwaited {
+                running.snapshotWorker.gaveUp(into: &running.outbox)
+                continue
+            }
             guard running.snapshotWorker.wantsFile else {
                 cluster.note("member \(place) leaves a snapshot file out")
                 cluster.count(.snapshotIsLeftOut)
@@ -70,7 +74,7 @@ extension Member {
             if cost.isAppended { cluster.note("member \(place) appends a snapshot to the last one") }
             plan(.snapshotDrafted(running.boot), in: chance.skewed(50, cluster.scenario.snapshotTime / 2))
         } catch {
-            if let error = error as? BackendError {
+            if let error = error as? BackendError, !hasFlippedBit {
                 cluster.referee.fail("member \(place) has lost records that a snapshot held: \(error)")
             }
             running.snapshotWorker.failed(error, into: &running.outbox)

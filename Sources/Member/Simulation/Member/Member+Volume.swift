@@ -23,6 +23,7 @@ extension Member {
     }
 
     func limitVolume() {
+        if cluster.scenario.isDrill { return disk.report(freeBytes: reportedRoom) }
         let size = cluster.phase == .wild ? drawnVolumeSize : nil
         let database = running?.keyspace.environment.packedSizeInUse.bytes ?? Self.emptyDatabaseSize
         disk.limit(to: size.map { max(($0 + Self.emptyDatabaseSize) << enlargements - database, 0) })

@@ -20,6 +20,10 @@ final class Member {
     var disk = SimulatedDisk()
     /// How often the operator has doubled the size of that disk.
     var enlargements = 0
+    /// The free bytes that its volume reports in a `DamageDrill`, whatever it holds.
+    var reportedRoom: UInt64?
+    /// True while it gives snapshot files up, as under a heavy load.
+    var isOverloaded = false
     /// Whether one step of the disk was made to find no space, as if another program had filled it.
     var wasDeniedSpace = false
     /// The database is a real file without syncs, so a crash leaves the last commit, as a synced one would.
@@ -42,6 +46,8 @@ final class Member {
     var isReplaced = false
     /// True once one of its files was damaged.
     var wasDamaged = false
+    /// True once a `DamageDrill` has damaged its database.
+    var hasFlippedBit = false
     /// True from a damage until the member runs and is whole.
     var isHealing = false
     /// True while it is started with --force-new-cluster.

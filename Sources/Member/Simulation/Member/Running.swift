@@ -119,7 +119,8 @@ final class Running {
         let volume = member.recovery.volume
         snapshotWorker = SnapshotWorker(
             directory: member.snapshots, checkpoint: booted.lastSnapshot, newest: booted.newestFile,
-            snapshotsMax: scenario.snapshotsMax, watch: VolumeWatch(volume, backlogs: backlogs, settings),
+            snapshotsMax: scenario.snapshotsMax,
+            watch: VolumeWatch(volume, backlogs: backlogs, settings, foundation: booted.foundation),
             logger: Member.logger)
         snapshotWorker.history = { [membership = store.membership] in membership.history }
         catchUpWorker = CatchUpWorker(
@@ -139,7 +140,8 @@ final class Running {
         replicaWorker = ReplicaWorker(
             settings, replica: replica, lessor: store.lessor, status: status, pacer: pacer,
             logger: Member.logger, lateHeartbeats: Counter(), at: member.now)
-        flushDemand = FlushDemand(keyspace: store.keyspace, policy: scenario.flushPolicy)
+        flushDemand = FlushDemand(
+            keyspace: store.keyspace, policy: scenario.flushPolicy, membership: store.membership)
         flushWorker = FlushWorker(
             Flusher(store.keyspace) { engine.now.nanoseconds }, backlogs: backlogs, demand: flushDemand,
             slicePause: .microseconds(scenario.flushInterval / 2))

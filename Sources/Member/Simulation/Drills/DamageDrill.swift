@@ -1,0 +1,149 @@
+import Backend
+import Journal
+import MVCC
+import MemberCore
+import Raft
+import Replication
+import Store
+
+/// A drill whose steps a seed draws: damage, missing snapshots, short volumes, changes of the members and
+/// forced starts, together. Writes are answered between the steps, and a `LastCopyChecker` follows them.
+final class DamageDrill {
+    enum Step {
+        case shrink, grow, shortenVolume, leaveSnapshotsOut
+        case harm(Harm, isForced: Bool)
+    }
+
+    enum Harm: CaseIterable {
+        /// One bit of a value that was overwritten.
+        case value
+        /// One bit in the name of a bucket, without which the database cannot be used.
+        case structure
+        case endOfWAL
+    }
+
+    private static let stepCount = 7
+
+    private let drill: Drill
+    private var chance: Chance
+    private var checker: LastCopyChecker
+
+    init(seed: UInt64, trace: Trace) throws {
+        var (scenario, chance) = (Scenario.drill, Chance(seed: seed))
+        (scenario.isSearchable, scenario.snapshotCounts, scenario.segmentSize) = (true, [6], 2 << 10)
+        (scenario.walsMax, scenario.snapshotsMax) = (chance.pick([1, 1, 0]), chance.pick([1, 2]))
+        scenario.flushInterval = chance.pick([20_000, 5_000_000])
+        (self.chance, drill) = (chance, try Drill(.new, scenario, trace: trace))
+        checker = LastCopyChecker(drill.cluster.referee, firstKey: drill.nextKey)
+    }
+
+    private var referee: Referee { drill.cluster.referee }
+    private var serving: [Member] { drill.machines.filter(\.isServing) }
+
+    /// It ends early where the members rightly wait for their operator.
+    func run() throws -> String? {
+        defer { drill.machines.forEach(drill.kill) }
+        for _ in 0..<Self.stepCount {
+            guard referee.violation == nil, write() else { break }
+            let step = drawStep()
+            drill.cluster.note("operator: \(step)")
+            try take(step)
+        }
+        return referee.violation
+    }
+
+    private func drawStep() -> Step {
+        let harm = Step.harm(chance.pick(Harm.allCases), isForced: chance.happens(350))
+        return chance.pick([.shrink, .shrink, .grow, .shortenVolume, .leaveSnapshotsOut, harm, harm, harm])
+    }
+
+    private func take(_ step: Step) throws {
+        switch step {
+        case .shrink:
+            guard let member = serving.last(where: { $0.running?.leads == false }),
+                drill.change(.remove(member.id))
+            else { return }
+            try drill.wipe(member)
+        case .grow:
+            guard let member = drill.machines.first(where: { drill.record(at: $0) == nil }),
+                serving.allSatisfy({ $0.running?.keyspace.environment.damage == nil })
+            else { return }
+            try drill.wipe(member)
+            drill.add(member)
+            drill.wait(seconds: 20) { member.isServing }
+        case .shortenVolume:
+            // Neither has room for a second database, and the first none for a snapshot.
+            for member in drill.machines { member.reportedRoom = chance.pick([1 << 10, 600 << 10]) }
+        case .leaveSnapshotsOut:
+            for member in drill.machines { member.isOverloaded = true }
+        case .harm(let harm, let isForced): try strike(chance.pick(serving), by: harm, isForced: isForced)
+        }
+    }
+
+    private func strike(_ member: Member, by harm: Harm, isForced: Bool) throws {
+        if harm == .value, let running = member.running { member.flush(running) }
+        drill.kill(member)
+        // The others are lost for good.
+        if isForced { try drill.machines.filter { $0 !== member }.forEach(drill.wipe) }
+        switch harm {
+        case .value: try flip(checker.overwrittenValue, of: member)
+        case .structure: try flip(Array("members_removed".utf8), of: member)
+        case .endOfWAL: cutWAL(of: member)
+        }
+        let before = try checker.writesInFiles(of: drill.machines)
+        member.isForced = isForced
+        member.launch()
+        drill.wait(seconds: 12) { member.isServing && !drill.leaders.isEmpty }
+        member.isForced = false
+        try checker.checkThatFiles(of: drill.machines, keep: before)
+        guard harm == .value else { return }
+        referee.expect(member.isServing, "member \(member.place) does not serve, for one damaged old value")
+        if let running = member.running { checker.check(running, has: before) }
+    }
+
+    /// Flips a bit wherever the database has these bytes, also on free pages.
+    private func flip(_ text: [UInt8], of member: Member) throws {
+        var copy = try DirectoryCopy(of: member)
+        for place in copy.files[DirectoryCopy.database]?.ranges(of: text) ?? [] {
+            copy.files[DirectoryCopy.database]?[place.lowerBound + 2] ^= 1
+        }
+        try member.replaceFiles(by: copy)
+        member.hasFlippedBit = true
+    }
+
+    /// Cuts the WAL within its last write of a key.
+    private func cutWAL(of member: Member) {
+        let segments = member.disk.files(in: member.directory.wal).filter { $0.hasSuffix(".wal") }
+        guard let last = segments.last else { return }
+        member.disk.damage(member.directory.wal + "/" + last) { bytes in
+            guard let place = bytes.ranges(of: LastCopyChecker.tag).last else { return }
+            bytes.removeLast(bytes.count - place.lowerBound)
+        }
+    }
+
+    /// Makes so many writes that a segment is purged. Returns false if no leader takes them.
+    private func write() -> Bool {
+        drill.wait(seconds: 15) {
+            drill.leaders.first.map { leader in
+                drill.machines.allSatisfy { drill.record(at: $0) == nil || $0.follows(leader) }
+            } == true
+        }
+        serving.forEach(drill.publish)
+        for _ in 0..<3 {
+            guard let leader = drill.leaders.first, let running = leader.running else { return false }
+            let puts = checker.drawPuts()
+            let revision = running.keyspace.currentRevision + Int64(puts.count)
+            let entries = puts.map { put in
+                let id = running.ids.draw()
+                return ProposedEntry(tag: id, data: Operation.put(put).entry(id: id))
+            }
+            leader.tell(.propose(entries), in: running)
+            let isAnswered = drill.wait(seconds: 2) {
+                serving.allSatisfy { $0.running?.keyspace.currentRevision == revision }
+            }
+            guard isAnswered else { return false }
+            checker.answered(puts, through: revision)
+        }
+        return true
+    }
+}
