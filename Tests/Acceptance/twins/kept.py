@@ -123,6 +123,11 @@ STORIES = {
         [Client(("write",), (3,), deadline=None)],
         [Incident("freeze", (3,), at=0.5, seconds=7)],
         calm_seconds=2),
+    "a-large-write-is-not-sent-again-and-again": Story(
+        Setup(size=2),
+        [Client(("heavy-write",), (2,), megabytes=1)],
+        [Incident("cut", (2,), at=1, seconds=14)],
+        calm_seconds=3),
     "a-flipped-bit-costs-no-more-than-a-restart": Story(
         Setup(),
         [Client(("write", "read", "watch", "session"), members) for members in (FROM_FOLLOWER, (3,))],

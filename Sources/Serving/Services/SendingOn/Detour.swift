@@ -19,6 +19,8 @@ struct Detour {
     private static let attempts = 100
     /// Ten ticks, and so ten attempts. See `isNearDeadline`.
     private static let lastAttemptsTime = Duration.seconds(1)
+    /// A larger request gets none of these, because a client with one endpoint would send it here each time.
+    private static let repeatedSizeMax = 16 << 10
     /// Then all are forgotten, and the next attempt of each counts as its first.
     private static let requestsMax = 16_384
 
@@ -60,8 +62,8 @@ struct Detour {
     /// Whether a call has waited long enough to be refused. In an outage that is older than the request
     /// timeout a short wait will do, because another member may serve. If the request keeps coming back, none
     /// does. etcd would keep that client waiting until its deadline, so its attempts have to last as long.
-    func hasWaited(_ call: GRPCCall, at now: MonotonicTime) -> Bool {
-        if isNearDeadline(call, at: now) { return true }
+    func hasWaited(_ call: GRPCCall, size: Int = 0, at now: MonotonicTime) -> Bool {
+        if size <= Self.repeatedSizeMax, isNearDeadline(call, at: now) { return true }
         let waited = now - call.began
         let shortWait = max(requestTimeout / Self.attempts, call.times.tried / 4)
         return waited >= time(of: call) / 2 || outage(at: now) >= requestTimeout && waited >= shortWait

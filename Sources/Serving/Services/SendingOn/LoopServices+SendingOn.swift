@@ -32,7 +32,7 @@ extension LoopServices {
                 if isOverdue { refuse(held, .healing) } else { detour?.held.append(held) }
             } else if !held.call.movesOn || !present.wouldTimeOut(held.call) {
                 resume(held)
-            } else if present.hasWaited(held.call, at: now) {
+            } else if present.hasWaited(held.call, size: held.request.count, at: now) {
                 refuse(held, .sentOn)
             } else {
                 detour?.held.append(held)
