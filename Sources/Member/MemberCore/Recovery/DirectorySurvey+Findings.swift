@@ -87,13 +87,21 @@ extension DirectorySurvey {
         return !hasEveryEntry
     }
 
+    /// Whether there is a state for the log to continue. The log of a restored member begins with its first
+    /// entry like any other, but lacks the restored keys.
+    var hasState: Bool { newestState != nil || outline?.completes(LogIndex(0)) == true }
+
     /// `Holding.hasEveryEntry`, also where the member never had an entry.
     var hasEveryEntry: Bool { holding?.hasEveryEntry ?? (loss == nil && mark == nil) }
 
     private func hasEveryEntry(through last: EntryID) -> Bool {
         if let mark, mark.hasLostEntries || mark.promises.map({ $0.last > last }) != false { return false }
-        if case .logBehindSnapshot = loss { return false }
-        guard let salvage, loss != nil else { return true }
+        switch loss {
+        case nil: return true
+        case .logBehindSnapshot, .database: return false
+        default: break
+        }
+        guard let salvage, hasState else { return false }
         return (stopped?.promises ?? salvage.promises).map { $0.last == last }
             ?? (salvage.synced == last.index)
     }

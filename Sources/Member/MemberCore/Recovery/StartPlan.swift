@@ -98,7 +98,9 @@ package struct StartPlan {
         if let granted { return replaceLog(survey, of: granted.identity, found) }
         // Of two voters the other has every committed entry, and wins the election. A sole voter has nothing
         // better than what is left, unless entries lie behind a hole or a later snapshot shows more.
+        // One that is healing knows the voters only as of an old state.
         guard let identity = survey.identity, let salvage = survey.salvage, survey.hasLog,
+            survey.mark?.hasLostEntries != false, survey.hasState,
             let voters = survey.configuration()?.voters, voters.count <= 2, voters.contains(identity.memberID)
         else { throw .lost(loss) }
         let isCut = salvage.isCut || survey.mark?.hasLostEntries == true

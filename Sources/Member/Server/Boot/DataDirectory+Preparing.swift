@@ -24,8 +24,12 @@ extension DataDirectory {
 
     private func makeFolder(_ path: String) throws(BootError) {
         var status = stat()
-        if unsafe stat(path, &status) == 0, status.st_mode & S_IFMT != S_IFDIR {
+        if unsafe stat(path, &status) == 0 {
+            if status.st_mode & S_IFMT == S_IFDIR { return }
             throw .system("cannot use data directory: \(path) is not a directory")
+        }
+        guard errno == ENOENT else {
+            throw .system("cannot access data directory: mkdir \(path): \(text(of: errno))")
         }
         do { try makeDirectory(path) } catch { throw .system("cannot access data directory: \(error)") }
     }

@@ -47,7 +47,13 @@ struct LossAdvice {
         // A restore reads only the database, and a forced start the snapshots and the WAL too.
         guard survey.databaseIndex > LogIndex(0), survey.damage == nil,
             survey.databaseIndex >= survey.holding?.last.index ?? LogIndex(0)
-        else { return lastResort(survey).map { $0 + ", or restore a backup: " + restore("FILE") } }
+        else {
+            return survey.holding.map {
+                "start it once with `--force-new-cluster`. That keeps all up to index "
+                    + "\($0.last.index.rawValue), and the old WAL. If a backup is newer, restore that: "
+                    + restore("FILE")
+            }
+        }
         return "restore what is left: " + restore((root + "/member/snap/db").shellWord + " --skip-hash-check")
             + ". That keeps all up to index \(survey.databaseIndex.rawValue), as --force-new-cluster does"
             + ". If a backup is newer, restore that"

@@ -132,8 +132,10 @@ final class Healing: Sendable {
         guard mayRestart.load(ordering: .acquiring) else { return }
         fatal.log.logger.error(message, metadata: metadata)
         fatal.log.flush()
-        // By its own name, which the process would lose otherwise.
-        guard let program = unsafe realpath("/proc/self/exe", nil) else { return }
+        // By its own name, which the process would lose otherwise. A signal that has begun the stop meanwhile
+        // would be lost too.
+        guard let program = unsafe realpath("/proc/self/exe", nil), mayRestart.load(ordering: .acquiring)
+        else { return }
         unsafe execv(program, CommandLine.unsafeArgv)
     }
 }
