@@ -63,7 +63,8 @@ private func split(_ path: String) -> (directory: String, name: String) {
 func isDiskFull(_ path: String) -> Bool {
     var status = statvfs()
     guard unsafe statvfs(path, &status) == 0 else { return false }
-    let blocks = geteuid() == 0 ? status.f_bfree : status.f_bavail
+    // btrfs, which counts no inodes, keeps nothing for root.
+    let blocks = geteuid() == 0 && status.f_files > 0 ? status.f_bfree : status.f_bavail
     return blocks < (16 << 20) / max(1, status.f_frsize)
 }
 

@@ -168,7 +168,9 @@ package final class SystemDisk: Disk {
         guard unsafe statvfs(path, &status) == 0, status.f_blocks > 0 else { return nil }
         // Without a few inodes, no segment can be begun.
         if status.f_files > 0, status.f_favail < 4 { return 0 }
-        return UInt64(Self.mayUseReservedBlocks ? status.f_bfree : status.f_bavail) * UInt64(status.f_frsize)
+        // btrfs, which counts no inodes, keeps nothing for root. Its free blocks include those for metadata.
+        let hasReserve = Self.mayUseReservedBlocks && status.f_files > 0
+        return UInt64(hasReserve ? status.f_bfree : status.f_bavail) * UInt64(status.f_frsize)
     }
 
     /// Only the root of the machine may, and not that of a user namespace. /proc belongs to the former.

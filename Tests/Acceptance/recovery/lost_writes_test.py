@@ -148,9 +148,9 @@ def test_a_start_on_a_full_btrfs_purges_before_it_writes(tmp_path):
         eventually(lambda: len(segments(server)) >= 4)
         expected = hash_of(client)
         server.stop()
-        for number in range(3):
+        for number, size in enumerate([1 << 20, 1 << 16, 4096, 4096, 4096]):
             with contextlib.suppress(OSError), open(mount / f"filler{number}", "wb", buffering=0) as filler:
-                while filler.write(bytes(1 << 16)):
+                while filler.write(bytes(size)):
                     pass
             subprocess.run(["sync", "--file-system", mount], check=True)
         assert shutil.disk_usage(mount).free < 1 << 20
