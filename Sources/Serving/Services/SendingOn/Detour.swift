@@ -19,7 +19,7 @@ struct Detour {
     private static let attempts = 100
     /// Ten ticks, and so ten attempts. See `isNearDeadline`.
     private static let lastAttemptsTime = Duration.seconds(1)
-    /// A larger request gets none of these, because a client with one endpoint would send it here each time.
+    /// A larger request gets few attempts.
     private static let repeatedSizeMax = 16 << 10
     /// Then all are forgotten, and the next attempt of each counts as its first.
     private static let requestsMax = 16_384
@@ -63,9 +63,12 @@ struct Detour {
     /// timeout a short wait will do, because another member may serve. If the request keeps coming back, none
     /// does. etcd would keep that client waiting until its deadline, so its attempts have to last as long.
     func hasWaited(_ call: GRPCCall, size: Int = 0, at now: MonotonicTime) -> Bool {
-        if size <= Self.repeatedSizeMax, isNearDeadline(call, at: now) { return true }
-        let waited = now - call.began
-        let shortWait = max(requestTimeout / Self.attempts, call.times.tried / 4)
+        let (isLarge, waited, tried) = (size > Self.repeatedSizeMax, now - call.began, call.times.tried)
+        // A client with one endpoint sends the whole request again each time. So a large one is refused two
+        // or three times, and then waits until its deadline.
+        if isLarge, let deadline = call.deadline, tried * 4 > (deadline - call.began) * 5 { return false }
+        if !isLarge, isNearDeadline(call, at: now) { return true }
+        let shortWait = max(requestTimeout / Self.attempts, isLarge ? tried * 8 : tried / 4)
         return waited >= time(of: call) / 2 || outage(at: now) >= requestTimeout && waited >= shortWait
     }
 
