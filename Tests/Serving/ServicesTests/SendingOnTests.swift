@@ -88,8 +88,7 @@ import Testing
         #expect(attempts < 100)
     }
 
-    @Test func `a request has a dozen attempts in five seconds`() throws
-    {
+    @Test func `a request has a dozen attempts in five seconds`() throws {
         become(.cutOff)
         var (left, waits) = (50, [Int]())
         while left > 1 {
