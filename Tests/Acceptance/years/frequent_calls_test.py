@@ -62,7 +62,8 @@ def with_all_features(folder):
         member.flags.append(f"--audit-log={log}")
     with cluster:
         yield cluster
-    assert all(each.stat().st_size for each in logs)
+    # Only a member that is asked records a call.
+    assert any(each.stat().st_size for each in logs)
     assert any(archive.rglob("*.base"))
 
 
