@@ -161,6 +161,9 @@ def worse_waits(kind: str, own: Calls, theirs: Calls) -> Iterator[Finding]:
 
 def worse_watches(story: Story, client: int, ours: Outcome, etcds: Outcome) -> Iterator[Finding]:
     lost, their_lost = (first_losses(each, client) for each in (ours, etcds))
+    # A member of etcd that is replaced may return only after the story, and end the same watch then.
+    late = first_losses(dataclasses.replace(etcds, ended=math.inf), client)
+    their_lost += [each for each in late if each not in their_lost and "has been compacted" in each.error]
     # Where etcd was nearly as long without a leader, chance has decided.
     if longest_outage(etcds, client) >= LEADERLESS_SECONDS:
         lost = [each for each in lost if "no leader" not in each.error]

@@ -175,8 +175,9 @@ def test_harm_is_a_difference_only_if_our_client_has_it(what, ours, etcds):
     (outage(0.8), writes()),
     ([*writes(), at(4, "lost watch", error=NO_LEADER)], writes(4, TIMEOUT)),
     ([at(10, "lost lease")], renewals(silent=10)),
+    ([at(15, "lost watch", error=COMPACTED)], [at(SECONDS + 1, "lost watch", error=COMPACTED)]),
 ], ids=["stray", "longer-outage", "refusal-for-timeout", "near-the-limit", "wait-for-failure", "longer-election",
-        "busy-machine", "leader", "session"])
+        "busy-machine", "leader", "session", "same-end-later"])
 def test_what_chance_explains_is_no_difference(ours, etcds):
     assert found(ours, etcds) == []
 
