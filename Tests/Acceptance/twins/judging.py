@@ -167,6 +167,9 @@ def worse_watches(story: Story, client: int, ours: Outcome, etcds: Outcome) -> I
     # Where etcd was nearly as long without a leader, chance has decided.
     if longest_outage(etcds, client) >= LEADERLESS_SECONDS:
         lost = [each for each in lost if "no leader" not in each.error]
+    # etcd's proxy pauses ever longer between its attempts, and learns of a compaction only when it has a member again.
+    if is_proxy_away(story, client, etcds):
+        lost = [each for each in lost if "has been compacted" not in each.error]
     if len(lost) > len(their_lost) and not is_proxy_silent(story, client, etcds):
         yield "more watches end", f"{errors(lost)}, and with etcd {errors(their_lost)}"
     silence, their_silence = (watch_silence(each, client) for each in (ours, etcds))
@@ -183,6 +186,14 @@ def is_proxy_silent(story: Story, client: int, etcds: Outcome) -> bool:
         return False
     last = max((each.ended for each in etcds.seen(client, "event")), default=etcds.ended)
     return story.clients[client].has_password or etcds.ended - last > story.calm_seconds
+
+
+def is_proxy_away(story: Story, client: int, etcds: Outcome) -> bool:
+    """Whether nothing shows that etcd's proxy has reached a member since the last incident."""
+    if story.clients[client].front != "grpc-proxy":
+        return False
+    responses = (each for kind in (*CALLS, "event", "renewal") for each in etcds.seen(client, kind) if not each.error)
+    return not any(0 <= etcds.ended - each.ended < story.calm_seconds for each in responses)
 
 
 def first_losses(outcome: Outcome, client: int) -> list[Record]:

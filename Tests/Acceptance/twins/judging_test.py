@@ -215,3 +215,12 @@ def test_the_seeds_draw_every_habit_front_and_incident():
     assert {each.front for each in clients} == set(typing.get_args(parts.Front))
     kinds = {incident.kind for each in stories for incident in each.incidents}
     assert kinds == {*KINDS, *DAMAGES} <= set(vars(Incidents))
+
+
+@pytest.mark.parametrize(("front", "etcds", "is_worse"), [
+    ("grpc-proxy", writes(SECONDS, TIMEOUT), False), ("grpc-proxy", writes(), True),
+    ("direct", writes(SECONDS, TIMEOUT), True)])
+def test_a_compacted_watch_is_no_worse_than_one_behind_a_proxy_that_has_not_come_back(front, etcds, is_worse):
+    story = Story(Setup(), [Client(("write", "quiet-watch"), (1,), front)], [Incident("restart", (1,))])
+    ours = outcome([*writes(), at(5, "lost watch", error=COMPACTED)])
+    assert [each.what for each in differences(story, ours, outcome(etcds))] == ["more watches end"] * is_worse
