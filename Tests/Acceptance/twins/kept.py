@@ -118,6 +118,12 @@ STORIES = {
         # It is compared every 30 s.
         [Incident("slow", (1,), at=0.5, seconds=36, amount=0.02), Incident("evict", (1,), at=0.75)],
         calm_seconds=1),
+    "a-start-stops-no-slow-member-of-etcd": Story(
+        Setup(of_etcd=(1, 2)),
+        [Client(("write",), (2,), deadline=1)],
+        [Incident("slow", (2,), at=0.5, seconds=8, amount=0.02), Incident("evict", (2,), at=0.75),
+         Incident("restart", (3,), at=1, seconds=0.5)],
+        calm_seconds=1),
     "writes-at-etcd-outlast-its-pause": Story(
         Setup(of_etcd=(3,)),
         [Client(("write",), (3,), deadline=None)],

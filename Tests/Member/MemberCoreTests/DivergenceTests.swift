@@ -53,10 +53,10 @@ import Testing
             }
         }
         let same = Comparison.Result.same(revision: 9, isCurrent: true)
-        #expect(asked(megabytes: 256, same, .unknown, same) == ["hash 0", "revisions 30", "revisions 60"])
-        #expect(asked(megabytes: 257, .silent, same) == ["revisions 30", "revisions 60"])
+        #expect(asked(megabytes: 0, same, .unknown, same) == ["hash 0", "revisions 30", "revisions 60"])
+        #expect(asked(megabytes: 1, .silent, same) == ["revisions 0", "revisions 30"])
         #expect(asked(megabytes: 257, doubts: 1, .silent, same) == ["hash 0", "hash 1"])
-        #expect(asked(megabytes: 300, different, different, same) == ["revisions 30", "hash 31", "hash 331"])
+        #expect(asked(megabytes: 300, different, different, same) == ["revisions 0", "hash 1", "hash 301"])
     }
 
     @Test func `needs a difference twice, and keeps it while the member lags`() {

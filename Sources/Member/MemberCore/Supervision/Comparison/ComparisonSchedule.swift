@@ -28,6 +28,7 @@ struct ComparisonSchedule {
     var isWanted = false
     /// Whether the comparison that has begun last goes without a hash.
     private(set) var sparesHash = false
+    private var isNew = true
     private var running: (since: Instant, doubt: Doubt)?
     /// The doubtful entries that are known to have changed nothing, or whose difference is known.
     private var settled: UInt64 = 0
@@ -43,6 +44,8 @@ struct ComparisonSchedule {
     private static let intervalMin: Duration = .seconds(30)
     /// A store up to this size is also compared as soon as the member is met.
     private static let quickMegabytes: Int64 = 256
+    /// etcd is asked for a hash then only below this size, which it reads in a moment from any disk.
+    private static let quickEtcdMegabytes: Int64 = 1
     /// After this time a member that answers is taken to have applied an entry.
     private static let lagMax: Duration = .seconds(60)
 
@@ -50,13 +53,16 @@ struct ComparisonSchedule {
 
     /// Whether a comparison is due. If so, `end` has to be called with its result.
     mutating func begin(at now: Instant, _ doubt: Doubt, megabytes: Int64, isEtcd: Bool = false) -> Bool {
-        let isUnknown = !agrees && difference == nil && megabytes <= Self.quickMegabytes
+        let isQuick = isEtcd ? megabytes < Self.quickEtcdMegabytes : megabytes <= Self.quickMegabytes
+        let isUnknown = !agrees && difference == nil && isQuick
         let hasCause = isSuspect || isWanted || doubt.count > settled || isUnknown
         // Equal revisions would not show that a difference in the keys is gone.
         let canSpareHash = isEtcd && !hasCause && difference == nil
         let isOld = now - lastResult >= max(Self.intervalMin, .seconds(canSpareHash ? 0 : megabytes))
-        guard running == nil, now >= notBefore, hasCause || isOld else { return false }
-        (running, sparesHash) = ((now, doubt), canSpareHash)
+        guard running == nil, now >= notBefore, hasCause || isOld || isNew && canSpareHash else {
+            return false
+        }
+        (running, sparesHash, isNew) = ((now, doubt), canSpareHash, false)
         return true
     }
 
