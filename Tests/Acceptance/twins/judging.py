@@ -168,8 +168,9 @@ def worse_watches(story: Story, client: int, ours: Outcome, etcds: Outcome) -> I
     if longest_outage(etcds, client) >= LEADERLESS_SECONDS:
         lost = [each for each in lost if "no leader" not in each.error]
     # etcd's proxy pauses ever longer between its attempts, and learns of a compaction only when it has a member again.
-    if is_proxy_away(story, client, etcds):
-        lost = [each for each in lost if "has been compacted" not in each.error]
+    is_away = is_proxy_away(story, client, etcds)
+    lost = [each for each in lost if "has been compacted" not in each.error
+            or (not is_away and has_compacted(etcds, client, each.ended - ours.began))]
     if len(lost) > len(their_lost) and not is_proxy_silent(story, client, etcds):
         yield "more watches end", f"{errors(lost)}, and with etcd {errors(their_lost)}"
     silence, their_silence = (watch_silence(each, client) for each in (ours, etcds))
@@ -194,6 +195,15 @@ def is_proxy_away(story: Story, client: int, etcds: Outcome) -> bool:
         return False
     responses = (each for kind in (*CALLS, "event", "renewal") for each in etcds.seen(client, kind) if not each.error)
     return not any(0 <= etcds.ended - each.ended < story.calm_seconds for each in responses)
+
+
+def has_compacted(etcds: Outcome, client: int, seconds: float) -> bool:
+    """Whether etcd has compacted the beginning of that client's watches after so many seconds of the story.
+
+    Its retention begins anew with each start and each leader. Until then it has no watch to end.
+    """
+    first = min((each.revision for each in etcds.seen(client, "created")), default=0)
+    return any(revision > first for moment, revision in etcds.compactions if moment <= etcds.began + seconds)
 
 
 def first_losses(outcome: Outcome, client: int) -> list[Record]:

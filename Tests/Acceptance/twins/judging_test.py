@@ -61,7 +61,8 @@ def outcome(records, **of_members):
 
 
 def found(ours, etcds, **of_members):
-    return [each.what for each in differences(STORY, outcome(ours, **of_members), outcome(etcds, received={1: 10**8}))]
+    etcds = outcome(etcds, received={1: 10**8}, compactions=[(1, 101)])
+    return [each.what for each in differences(STORY, outcome(ours, **of_members), etcds)]
 
 
 @pytest.fixture
@@ -223,4 +224,11 @@ def test_the_seeds_draw_every_habit_front_and_incident():
 def test_a_compacted_watch_is_no_worse_than_one_behind_a_proxy_that_has_not_come_back(front, etcds, is_worse):
     story = Story(Setup(), [Client(("write", "quiet-watch"), (1,), front)], [Incident("restart", (1,))])
     ours = outcome([*writes(), at(5, "lost watch", error=COMPACTED)])
-    assert [each.what for each in differences(story, ours, outcome(etcds))] == ["more watches end"] * is_worse
+    etcds = outcome(etcds, compactions=[(1, 101)])
+    assert [each.what for each in differences(story, ours, etcds)] == ["more watches end"] * is_worse
+
+
+@pytest.mark.parametrize(("compaction", "is_worse"), [((4, 101), True), ((6, 101), False), ((4, 100), False)])
+def test_a_compacted_watch_is_worse_only_if_etcd_has_compacted_too(compaction, is_worse):
+    etcds = outcome([*writes(), at(0, "created", "quiet", revision=100)], compactions=[compaction])
+    assert bool(differences(STORY, outcome([*writes(), at(5, "lost watch", error=COMPACTED)]), etcds)) == is_worse

@@ -28,6 +28,8 @@ class Outcome:
     received: dict[int, int] = dataclasses.field(default_factory=dict)
     # Of each member that runs, by its number. Only our cluster is asked.
     last_reads: dict[int, LastRead] = dataclasses.field(default_factory=dict)
+    # When a member has compacted, as `time.time` tells it, and at which revision.
+    compactions: list[tuple[float, int]] = dataclasses.field(default_factory=list)
     # Why the story has not come to its end. The other fields are empty then.
     failure: str = ""
 

@@ -7,6 +7,7 @@ input, and writes the file "outcome".
 """
 
 import contextlib
+import datetime
 import hashlib
 import json
 import pathlib
@@ -16,7 +17,7 @@ import subprocess
 import sys
 import time
 
-from framework.members.clusters import Member, ip
+from framework.members.clusters import Cluster, Member, ip
 from framework.members.servers import REAL
 from twins.clients import RunningClient, way_of
 from twins.clusters import LOGIN, cluster_of, enable_users
@@ -60,7 +61,13 @@ def play(story: Story, binary: str, program: pathlib.Path, folder: pathlib.Path)
                  if binary != REAL and each.is_running}
         for each in cluster.members:
             incidents.note_death(each)
-        return Outcome(began, began + story.seconds, records, incidents.deaths, received, reads)
+        return Outcome(began, began + story.seconds, records, incidents.deaths, received, reads, compactions(cluster))
+
+
+def compactions(cluster: Cluster) -> list[tuple[float, int]]:
+    lines = (line for each in cluster.members for line in each.log_text().splitlines())
+    entries = (json.loads(each) for each in lines if '"compact tree index"' in each)
+    return [(datetime.datetime.fromisoformat(each["ts"]).timestamp(), each["revision"]) for each in entries]
 
 
 def last_read(story: Story, member: Member, latest: float) -> LastRead:
