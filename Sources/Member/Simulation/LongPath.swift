@@ -45,6 +45,7 @@ package enum LongPath: CaseIterable, Sendable {
     case unlockIsRepeated
     case userIsAllowed
     case permissionIsDenied
+    case watchLosesItsPermission
     case tokenIsRefused
     case accountsChangeUnderWrite
 }

@@ -98,4 +98,7 @@ extension GRPCStatus {
     /// stream open. OK would not do, because jetcd would call `onCompleted` of its listener a second time;
     /// it ignores the errors of a watcher that it has closed.
     package static let watchCanceled = GRPCStatus(.cancelled, "etcdserver: watch canceled")
+    /// Ends a watch without a user when authentication is enabled. With this code Go's client logs in, and
+    /// resumes it.
+    package static let needsLogin = GRPCStatus(.unavailable, "etcdserver: user name is empty")
 }

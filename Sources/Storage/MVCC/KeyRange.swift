@@ -25,6 +25,15 @@ package struct KeyRange: Sendable, Equatable {
         end = .single
     }
 
+    /// The end as a request names it.
+    package var rangeEnd: [UInt8] {
+        switch end {
+        case .single: []
+        case .fromKey: [0]
+        case .key(let key): key
+        }
+    }
+
     /// Every key.
     package static var all: KeyRange { KeyRange(key: [0], rangeEnd: [0]) }
 

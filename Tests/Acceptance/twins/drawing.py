@@ -42,7 +42,8 @@ def draw(seed: int) -> Story:
     setup = draw_setup(Chance(f"{seed} setup"))
     incidents = draw_incidents(Chance(f"{seed} incidents"), setup)
     incidents += draw_damage(Chance(f"{seed} last damage"), setup, incidents)
-    return Story(setup, draw_clients(Chance(f"{seed} clients"), setup, incidents), incidents)
+    clients = draw_clients(Chance(f"{seed} clients"), setup, incidents)
+    return Story(setup, clients, draw_rotation(Chance(f"{seed} accounts"), setup) + incidents)
 
 
 def draw_setup(chance: Chance) -> Setup:
@@ -93,6 +94,11 @@ def draw_company(chance: Chance, setup: Setup, incident: Incident) -> list[Incid
         if len(sound) > 1 and chance.happens(0.3):
             company.append(Incident("transfer", (chance.choice(sound),), incident.at + incident.seconds * 0.75))
     return company
+
+
+def draw_rotation(chance: Chance, setup: Setup) -> list[Incident]:
+    """It comes before all other incidents, so that both clusters have a majority for it."""
+    return [Incident("rotate", (chance.choice(setup.members),), 0.5)] if setup.has_users and chance.happens(0.5) else []
 
 
 def draw_damage(chance: Chance, setup: Setup, incidents: list[Incident]) -> list[Incident]:

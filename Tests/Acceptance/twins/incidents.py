@@ -201,6 +201,13 @@ class Incidents:
     def defragment(self, member: Member, _: Incident) -> None:
         self.operate(member, "defrag")
 
+    def rotate(self, member: Member, _: Incident) -> None:
+        """Root gets its password anew, and other rights come and go. That must end no watch."""
+        for words in ("role add passing", "role grant-permission passing read k", "user grant-role client passing",
+                      "role delete passing"):
+            self.operate(member, *words.split())
+        member.etcdctl(LOGIN, "user", "passwd", "root", "--interactive=false", stdin="secret\n")
+
     def transfer(self, member: Member, _: Incident) -> None:
         """The member gets the leadership, if the leader of the moment responds."""
         for other in self.cluster.members:

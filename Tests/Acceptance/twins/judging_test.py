@@ -215,7 +215,7 @@ def test_the_seeds_draw_every_habit_front_and_incident():
     assert {habit for each in clients for habit in each.habits} == set(typing.get_args(parts.Habit))
     assert {each.front for each in clients} == set(typing.get_args(parts.Front))
     kinds = {incident.kind for each in stories for incident in each.incidents}
-    assert kinds == {*KINDS, *DAMAGES} <= set(vars(Incidents))
+    assert kinds == {*KINDS, *DAMAGES, "rotate"} <= set(vars(Incidents))
 
 
 @pytest.mark.parametrize(("front", "etcds", "is_worse"), [

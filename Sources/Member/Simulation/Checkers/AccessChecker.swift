@@ -25,8 +25,8 @@ enum Credentials {
 struct AccessChecker {
     /// The passwords that members have hashed, by their hashes in base64.
     var passwords: [[UInt8]: [UInt8]] = [:]
-    /// The accounts after each entry that concerns them.
-    var history = [(index: LogIndex(0), accounts: Accounts())]
+    /// The accounts after each entry that concerns them, with the revision of the keys at that entry.
+    var history = [(index: LogIndex(0), revision: Int64(0), accounts: Accounts())]
 
     /// The accounts from the last write that was answered before a call began, until now.
     private func states(since begun: CallChecker.Horizon) -> [Accounts] {
@@ -73,6 +73,21 @@ struct AccessChecker {
         let possible = states(
             since: call.operation.isSerializable ? .init(index: call.appliedAtStart) : begun)
         return possible.first?.revision != possible.last?.revision
+    }
+
+    /// Whether a watch of this user may show the change at `revision`: it had the permission then, or has
+    /// got it since. The history is open to it in that case too.
+    func allows(eventAt revision: Int64, of span: Operation.KeySpan, to user: String) -> Bool {
+        history[(history.lastIndex { $0.revision < revision } ?? 0)...].contains {
+            $0.accounts.refusal(of: .range(.init(span: span)), by: user) == nil
+        }
+    }
+
+    /// Whether the user has lacked the permission for a watch at some entry from `index` on.
+    func hasDenied(_ span: Operation.KeySpan, to user: String, since index: LogIndex) -> Bool {
+        let states = states(since: .init(index: index))
+        return states.contains { $0.refusal(of: .range(.init(span: span)), by: user) != nil }
+            || states.contains { $0.users[user] == nil }
     }
 
     /// The errors that say that the caller may not make the call.

@@ -128,7 +128,7 @@ final class Referee {
         let refusal = model.accounts.refusal(of: proposal.operation, by: user, at: revision)
         let answer = refusal.map(Answer.refused) ?? model.execute(proposal.operation)
         switch proposal.operation {
-        case .account, .issueToken: access.history.append((entry.index, model.accounts))
+        case .account, .issueToken: access.history.append((entry.index, model.revision, model.accounts))
         default: break
         }
         if case .revoke(let lease) = proposal.operation, case .revoked = answer {

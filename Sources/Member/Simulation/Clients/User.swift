@@ -18,6 +18,7 @@ final class User: ScriptedClient {
     private var agenda: [AccountChange] = []
     private var connection: ClientConnection?
     private var call: Call?
+    private var watch: UserWatch?
     private var calls = 0
     /// Turns that were planned for another time have been replaced.
     private var due: Moment?
@@ -31,7 +32,10 @@ final class User: ScriptedClient {
         agenda.append(.enable)
     }
 
-    var unfinished: String? { call?.isOver == false ? "the user \(name) still has a call" : nil }
+    var unfinished: String? {
+        if watch?.outlivesItsPermission == true { return "the user \(name) watches without a permission" }
+        return call?.isOver == false ? "the user \(name) still has a call" : nil
+    }
 
     func act() {
         guard cluster.now == due ?? cluster.now else { return }
@@ -42,12 +46,22 @@ final class User: ScriptedClient {
             connection?.close()
             connection = ClientConnection(to: chance.pick(cluster.members), from: address, isRoot: isRoot)
         }
+        if !isRoot, watch?.isWatching != true, chance.happens(300) { beginWatch() }
         if isRoot, agenda.isEmpty { agenda = drawChanges() }
         let (operation, began) = (agenda.first.map(Operation.account) ?? drawCall(), cluster.now)
         call = Call(operation, by: "user \(name)", in: cluster)
         call?.credentials = credentials
         plan(in: cluster.scenario.callTimeout)
         call?.send(over: connection) { [unowned self] in hear($0, toCallOf: began) }
+    }
+
+    private func beginWatch() {
+        watch.take()?.close()
+        guard let way = ClientConnection(to: chance.pick(cluster.members), from: address, isRoot: false)
+        else {
+            return
+        }
+        watch = UserWatch(of: [drawPermission(), drawPermission()], as: credentials, over: way)
     }
 
     private func plan(in time: UInt64) {

@@ -49,6 +49,7 @@ final class Access {
             let asker = try identity(of: call)
             return context.auth.hasRootRole(asker.user) ? asker.lasting : asker
         case .step(let step):
+            if let holder = step.holder { return holder.lasting }
             guard let call = step.asker else { fatalError("a step that proposes has a call") }
             return try identity(of: call)
         default:
@@ -126,10 +127,26 @@ final class Access {
         try context.auth.permissions(of: try identity(of: call))
     }
 
+    /// The user for whom a call stays open: a watch, an Observe, or a Lock or Campaign that waits. It is
+    /// found once, so that the end of the token ends no such call.
+    func holder(of call: GRPCCall) throws(StoreError) -> AuthIdentity {
+        let identity = try identity(of: call)
+        _ = try context.auth.permissions(of: identity)
+        return identity
+    }
+
+    /// Without a `holder` the call has begun while authentication was off, or is about to be refused.
+    func permissions(of call: GRPCCall, holder: AuthIdentity?) throws(StoreError) -> UserPermissions {
+        guard let holder else { return try permissions(of: call) }
+        return try context.auth.permissions(ofHolder: holder)
+    }
+
     /// The refusal of a read, or nil if the call may read every key of the range.
-    func refusalOfReading(_ call: GRPCCall, _ key: [UInt8], _ rangeEnd: [UInt8]) -> GRPCStatus? {
+    func refusalOfReading(
+        _ call: GRPCCall, holder: AuthIdentity? = nil, _ key: [UInt8], _ rangeEnd: [UInt8]
+    ) -> GRPCStatus? {
         do {
-            try permissions(of: call).check(.read, key, rangeEnd)
+            try permissions(of: call, holder: holder).check(.read, key, rangeEnd)
             return nil
         } catch { return GRPCStatus(error) }
     }
@@ -137,12 +154,6 @@ final class Access {
     /// Whether permissions that were checked at `revision` may have changed since. A pair that was put after
     /// a permission was revoked must not be shown by that permission.
     func isStale(_ revision: UInt64) -> Bool { context.auth.isEnabled && context.auth.revision != revision }
-
-    /// The refusal of a watch, or nil if the call may read the range. An empty key stands for the smallest
-    /// one. Permissions are checked only when the watch is created.
-    func refusalOfWatching(_ call: GRPCCall, _ key: [UInt8], _ rangeEnd: [UInt8]) -> GRPCStatus? {
-        refusalOfReading(call, key.isEmpty ? [0] : key, rangeEnd)
-    }
 
     /// Returns what gives the refusal of a Txn that only reads, by the permissions that the call has now.
     func checkOfReading(_ call: GRPCCall) -> @Sendable (Transaction) -> GRPCStatus? {

@@ -32,6 +32,26 @@ final class ConcurrencyService {
         self.kv = kv
         self.watches = watches
         self.leases = leases
+        watches.reviewInnerCalls = { [unowned self] in reviewAccess() }
+    }
+
+    /// Takes a call among the open ones, and notes its user.
+    func begin(_ lasting: any LastingCall) {
+        lasting.call.handler = lasting
+        open[lasting.call.id] = lasting
+        if context.auth.isEnabled { lasting.holder = try? access.holder(of: lasting.call) }
+    }
+
+    private func reviewAccess() {
+        for id in open.keys.sorted() {
+            guard let lasting = open[id] as? any LastingCall else { continue }
+            do throws(StoreError) {
+                let holder =
+                    if let known = lasting.holder { known } else { try access.holder(of: lasting.call) }
+                lasting.holder = holder
+                try lasting.check(try context.auth.permissions(ofHolder: holder))
+            } catch { lasting.failed(GRPCStatus(error)) }
+        }
     }
 
     func dispatch(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
@@ -85,12 +105,15 @@ final class ConcurrencyService {
         let room = query.keysOnly ? limits.writeAnswerBytes : limits.wholeAnswerBytes
         requests.reserveAnswer(for: call, method, bytes: room, holding: query.keyBytes, refused: step.failed)
         { [self] in
-            if context.auth.isEnabled, let refusal = access.refusalOfReading(call, query.key, query.rangeEnd)
-            {
-                return step.failed(refusal)
-            }
             do throws(ReadError) {
+                // The state is chosen first, so that the permissions are no older than it.
                 let reader = try AnswerReader(query, readContext(for: call), header: kv.header)
+                if context.auth.isEnabled,
+                    let refusal = access.refusalOfReading(
+                        call, holder: step.holder, query.key, query.rangeEnd)
+                {
+                    return step.failed(refusal)
+                }
                 collect(reader, for: step, call, done: done)
             } catch {
                 fail(step, error)

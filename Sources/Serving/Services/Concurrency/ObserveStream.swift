@@ -10,7 +10,7 @@ import SwiftProtobuf
 ///
 ///     finding ──leader──▶ following(its key) ──deleted──▶ finding
 ///        └─no leader──▶ awaiting(the prefix) ──first put──▶ following
-final class ObserveStream: InnerCall {
+final class ObserveStream: LastingCall {
     /// While the client has this much unread, only its place in the history is kept.
     private static let queuedBytesMax = 1024 * 1024
 
@@ -26,6 +26,7 @@ final class ObserveStream: InnerCall {
 
     private let service: ConcurrencyService
     let call: GRPCCall
+    var holder: AuthIdentity?
     private let queue: Queue
     private var state = State.finding
     /// The memory for the value that it has waited for.
@@ -40,10 +41,13 @@ final class ObserveStream: InnerCall {
     }
 
     func start() {
-        call.handler = self
+        service.begin(self)
         call.begin()
-        service.open[call.id] = self
         find()
+    }
+
+    func check(_ permissions: UserPermissions) throws(StoreError) {
+        try permissions.check(.read, queue.range)
     }
 
     private func find() {
@@ -165,6 +169,7 @@ final class ObserveStream: InnerCall {
     func replied(_ outcome: Outcome) {}
 
     func failed(_ status: GRPCStatus) {
+        if case .over = state { return }
         close()
         service.responder.finish(call, .observe, status.asInnerClientError)
         service.requests.unread.add(ended: call)

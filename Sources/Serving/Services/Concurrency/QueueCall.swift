@@ -20,7 +20,7 @@ import SwiftProtobuf
 /// 2. A call deletes the key only if its own write is the last one.
 /// 3. A call succeeds only if its own write is the last one when the key is first in the queue.
 /// 4. A call never deletes a key that was first in the queue before its write: the lock may be held.
-final class QueueCall: InnerCall {
+final class QueueCall: LastingCall {
     /// Seconds of the lease granted to a request without one.
     static let sessionTTL: Int64 = 60
     /// A pair without its value takes at most so many bytes of a response, beside its key.
@@ -36,7 +36,8 @@ final class QueueCall: InnerCall {
     }
 
     private let service: ConcurrencyService
-    private let call: GRPCCall
+    let call: GRPCCall
+    var holder: AuthIdentity?
     private let method: Method
     private let name: Data
     private let queue: Queue
@@ -66,8 +67,7 @@ final class QueueCall: InnerCall {
     private var place: KnownQueue.Place { .init(key: Array(key), createRevision: ownRevision) }
 
     func start() {
-        call.handler = self
-        service.open[call.id] = self
+        service.begin(self)
         service.queues[name] = known
         known.callCount += 1
         guard lease == 0 else { return join() }
@@ -86,6 +86,11 @@ final class QueueCall: InnerCall {
         service.requests.reserveAnswer(
             for: call, method, bytes: room, holding: request.count, refused: failed
         ) { [self] in service.requests.propose(.txn, request, for: self) }
+    }
+
+    func check(_ permissions: UserPermissions) throws(StoreError) {
+        try permissions.check(.read, queue.range)
+        if !key.isEmpty { try permissions.check(.write, Array(key)) }
     }
 
     // Answers.

@@ -23,6 +23,10 @@ final class WatchService: WatchSink {
     private var noted: [any InnerWatch] = []
     /// Since when a compaction waits for watchers that have fallen behind.
     private var delayedSince: MonotonicTime?
+    /// `AuthStore.changeCount` when the open calls were last held against the permissions.
+    private var reviewedChanges: UInt64 = 0
+    /// Does that for the calls of Lock and Election.
+    var reviewInnerCalls: () -> Void = {}
 
     init(
         _ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests, _ access: Access,
@@ -120,7 +124,12 @@ final class WatchService: WatchSink {
     /// tick. When it is damaged the watches end, for they would wait for ever.
     private func advanceHub() {
         let budget = WatchHub.Budget(context.limits.serving)
-        do throws(MVCCError) { watchers.haveWork = try watchers.hub.advance(budget, into: self) } catch {
+        // The review sees every change of the permissions that precedes this revision.
+        let newest = context.keyspace.currentRevision
+        reviewAccess()
+        do throws(MVCCError) {
+            watchers.haveWork = try watchers.hub.advance(budget, through: newest, into: self)
+        } catch {
             watchers.haveWork = false
             if !error.isShortage { endWatches(for: error) }
         }
@@ -129,6 +138,15 @@ final class WatchService: WatchSink {
         let woken = noted
         noted.removeAll()
         for inner in woken { inner.wake() }
+    }
+
+    /// Ends the watchers and the calls whose users have lost the permission for them.
+    func reviewAccess() {
+        let changes = context.auth.changeCount
+        guard exchange(&reviewedChanges, with: changes) != changes, context.auth.isEnabled else { return }
+        // The order must not depend on hashes in a simulated run.
+        for id in streams.keys.sorted() { streams[id]?.reviewAccess() }
+        reviewInnerCalls()
     }
 
     /// Wakes `inner` when the hub has finished its present piece of work.

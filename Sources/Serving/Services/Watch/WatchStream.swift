@@ -36,6 +36,8 @@ final class WatchStream: GRPCHandler, ScheduledTask {
     unowned let service: WatchService
     let call: GRPCCall
     let limits: ServingLimits
+    /// The user of its watchers. It is nil if none was created while authentication was on.
+    var holder: AuthIdentity?
     private var watchdog: LeaderWatchdog?
     private(set) var watching: [Int64: Watching] = [:]
     private var compactedIDs = CompactedWatchIDs()
@@ -168,10 +170,8 @@ final class WatchStream: GRPCHandler, ScheduledTask {
 
     private func refusal(of creation: WatchCreation) -> String? {
         if creation.startRevision < 0 { return GRPCStatus(.compacted).message }
-        if service.context.auth.isEnabled,
-            let refusal = service.access.refusalOfWatching(call, creation.key, creation.rangeEnd)
-        {
-            return refusal.asGoError
+        if service.context.auth.isEnabled, let refusal = refusal(ofWatching: creation.options.range) {
+            return refusal.goText
         }
         if creation.isEmptyRange { return "mvcc: watcher range is empty" }
         if creation.watchID != 0, watching[creation.watchID] != nil {
@@ -186,20 +186,22 @@ final class WatchStream: GRPCHandler, ScheduledTask {
         return nextID
     }
 
-    private func cancel(_ id: Int64) {
+    /// `refusal` is given if this is not the wish of the client.
+    func cancel(_ id: Int64, refusal: GRPCStatus? = nil) {
         if let watched = watching.removeValue(forKey: id) {
             // A response that is partly sent needs its watcher to the end.
             if watched.watcher != sending?.watcher {
                 service.watchers.end(watched.watcher)
                 sliced.remove(watched.watcher)
             }
-            service.responder.noteWatches(1, of: call, .cancelledByClient)
+            service.responder.noteWatches(1, of: call, refusal == nil ? .cancelledByClient : .refused)
         } else if compactedIDs.remove(id) == nil {
             return
         }
         hasCancelledAll = watching.isEmpty
         var answer = response(revision: service.context.keyspace.currentRevision, id: id)
         answer.appendField(WatchResponse.Field.canceled, true)
+        if let refusal { answer.appendField(WatchResponse.Field.cancelReason, Array(refusal.goText.utf8)) }
         send(answer)
     }
 
@@ -209,9 +211,9 @@ final class WatchStream: GRPCHandler, ScheduledTask {
         looksLeft -= watching.count
         // This comes first, so that the answer is not older than what the client may have read.
         service.catchUp()
-        guard let revision = service.watchers.hub.progressRevision(watching.values.lazy.map(\.watcher)) else {
-            return
-        }
+        guard call.isOpen,
+            let revision = service.watchers.hub.progressRevision(watching.values.lazy.map(\.watcher))
+        else { return }
         let answer = response(revision: revision, id: -1)
         for _ in 0..<count { send(answer) }
     }

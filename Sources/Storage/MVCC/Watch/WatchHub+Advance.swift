@@ -4,16 +4,18 @@ import Wire
 /// Reads whole revisions of the log, for all synced watchers or for a party of lagging ones.
 extension WatchHub {
     /// Does a limited amount of work, and returns whether there is more. `sink` has received the events
-    /// before that.
+    /// before that. None of them is of a revision above `newest`.
     ///
     /// If the database throws an error, no event is lost: the next call begins where this one did.
-    package func advance(_ budget: Budget = Budget(), into sink: any WatchSink) throws(MVCCError) -> Bool {
+    package func advance(
+        _ budget: Budget = Budget(), through newest: Int64 = .max, into sink: any WatchSink
+    ) throws(MVCCError) -> Bool {
         if !syncedWait.isPending {
             try syncedWait.attempt(through: reader) { () throws(MVCCError) in
-                try advanceSynced(through: reader.currentRevision, budget, into: sink)
+                try advanceSynced(through: min(newest, reader.currentRevision), budget, into: sink)
             }
         }
-        if canAdvanceLagging { try advanceLagging(budget, into: sink) }
+        if canAdvanceLagging, nextRevision - 1 <= newest { try advanceLagging(budget, into: sink) }
         return canAdvanceSynced || canAdvanceLagging
     }
 

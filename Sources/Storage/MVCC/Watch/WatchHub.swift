@@ -172,6 +172,9 @@ package final class WatchHub {
     }
 
     /// Removes a watcher; nothing is delivered to it afterwards. Unknown ids are passed over.
+    /// Nil for a watcher that has ended.
+    package func range(of id: WatcherID) -> KeyRange? { live(id) == nil ? nil : details[id.slot]?.range }
+
     package func cancel(_ id: WatcherID) {
         guard live(id) != nil else { return }
         leaveIndex(id.slot)

@@ -19,7 +19,7 @@ package struct MemberStore: Sendable {
         lessor = Lessor(minimumTTL: minimumTTL)
         membership = Membership(localID: localID, clusterID: clusterID)
         auth = AuthStore(provider: tokens)
-        try state.restore(
-            lessor: lessor, membership: membership, alarms: alarms, auth: auth, keyspace: keyspace)
+        auth.restore(state.auth)
+        try state.restore(lessor: lessor, membership: membership, alarms: alarms, keyspace: keyspace)
     }
 }

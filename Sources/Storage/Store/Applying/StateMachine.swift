@@ -222,13 +222,14 @@ package final class StateMachine {
         // Raft takes no snapshot that ends at or before what is committed.
         storedInvariant(
             new > old, "A snapshot at index \(new) was to replace the later state at index \(old).")
+        // No permission that has ended may show one of the new keys.
+        auth.restore(state.auth)
         do throws(MVCCError) {
             try keyspace.replace(with: received.keys, position: metadata.id.index.rawValue)
         } catch {
             throw .keys(error)
         }
-        try state.restore(
-            lessor: lessor, membership: membership, alarms: alarms, auth: auth, keyspace: keyspace)
+        try state.restore(lessor: lessor, membership: membership, alarms: alarms, keyspace: keyspace)
         changes.removeAll(keepingCapacity: true)
         storeFirstAuthRevision(state)
         consistentIndex = metadata.id.index

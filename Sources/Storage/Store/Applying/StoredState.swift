@@ -143,9 +143,9 @@ package struct StoredState: Sendable, Equatable {
             learnersNext: list("learners_next"), autoLeave: json["auto_leave"]?.flag ?? false)
     }
 
-    /// Hands the state to the parts that keep it, and attaches every live key with a lease to it.
+    /// Hands all but the accounts to the parts that keep it, and attaches every live key with a lease to it.
     func restore(
-        lessor: Lessor, membership: Membership, alarms: Alarms, auth: AuthStore, keyspace: Keyspace
+        lessor: Lessor, membership: Membership, alarms: Alarms, keyspace: Keyspace
     ) throws(LoadError) {
         let history: History
         do { history = try self.history(beside: keyspace) } catch { throw .keys(error) }
@@ -156,7 +156,6 @@ package struct StoredState: Sendable, Equatable {
             refusedLearners: refusedLearners)
         _ = membership.setHasEtcd(hasEtcd)
         alarms.restore(self.alarms)
-        auth.restore(self.auth)
         var attached: [(key: [UInt8], lease: Int64)] = []
         if !leases.isEmpty {
             do {

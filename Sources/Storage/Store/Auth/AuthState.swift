@@ -18,6 +18,8 @@ struct AuthState: Sendable {
     /// only known that they got theirs by `passwordsKnownSince`.
     private var passwordRevisions: [[UInt8]: UInt64] = [:]
     private var passwordsKnownSince: UInt64 = 1
+    /// The revisions at which users were added, as far as this process has seen that.
+    private var creationRevisions: [[UInt8]: UInt64] = [:]
     /// A record holds all permissions of its role, so it is made once for a batch of entries.
     private var unstoredRoles: Set<[UInt8]> = []
     /// A cache. Every change empties it.
@@ -45,6 +47,11 @@ struct AuthState: Sendable {
         if identity.revision >= revision { return true }
         let since = max(passwordRevisions[identity.user] ?? 0, passwordsKnownSince)
         return users[identity.user] != nil && identity.revision >= since
+    }
+
+    /// Whether the user of that name was deleted and added again since that revision.
+    func isReplaced(_ identity: AuthIdentity) -> Bool {
+        creationRevisions[identity.user] ?? 0 > identity.revision
     }
 
     /// Returns nil if there is no such user.
@@ -89,14 +96,14 @@ struct AuthState: Sendable {
         var user = AuthUser(name: name)
         user.hasNoPassword = hasNoPassword
         if !hasNoPassword { user.password = password }
-        passwordRevisions[name] = revision + 1
+        (passwordRevisions[name], creationRevisions[name]) = (revision + 1, revision + 1)
         return commit([store(user)])
     }
 
     mutating func deleteUser(_ name: [UInt8]) throws(StoreError) -> [BucketChange] {
         if isEnabled, name == Self.root { throw .invalidAuthManagement }
         guard users.removeValue(forKey: name) != nil else { throw .userNotFound }
-        passwordRevisions[name] = nil
+        (passwordRevisions[name], creationRevisions[name]) = (nil, nil)
         return commit([BucketChange(.authUsers, key: name, value: nil)])
     }
 

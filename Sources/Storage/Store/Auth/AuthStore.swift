@@ -35,6 +35,7 @@ package struct AuthCredentials: Sendable, Equatable {
 /// through the log is judged again when it is applied.
 package final class AuthStore: Sendable {
     private let isOn = Atomic(false)
+    private let changes = Atomic<UInt64>(0)
     private let state = Mutex(AuthState())
     package let provider: TokenProvider
 
@@ -45,6 +46,8 @@ package final class AuthStore: Sendable {
 
     package var isEnabled: Bool { isOn.load(ordering: .relaxed) }
     package var revision: UInt64 { state.withLock { $0.revision } }
+    /// Grows with each change, before any later revision of the keys can be read.
+    package var changeCount: UInt64 { changes.load(ordering: .acquiring) }
 
     // For requests.
 
@@ -87,6 +90,14 @@ package final class AuthStore: Sendable {
         return permissions
     }
 
+    /// What the user of an open call may do now, whatever has become of its password and its token. Throws
+    /// `permissionDenied` if the user was deleted since it was identified.
+    package func permissions(ofHolder holder: AuthIdentity) throws(StoreError) -> UserPermissions {
+        let found = state.withLock { $0.isReplaced(holder) ? nil : $0.permissions(of: holder.user) }
+        guard let found else { throw .permissionDenied }
+        return found
+    }
+
     /// Throws unless the user has the role root: `userEmpty`, `userNotFound`, `permissionDenied`.
     package func checkAdmin(_ identity: AuthIdentity) throws(StoreError) {
         if identity.user.isEmpty { throw .userEmpty }
@@ -121,9 +132,14 @@ package final class AuthStore: Sendable {
     ) throws(StoreError) -> [BucketChange] {
         try state.withLock { (state) throws(StoreError) in
             let changes = try body(&state)
-            isOn.store(state.isEnabled, ordering: .relaxed)
+            publish(state)
             return changes
         }
+    }
+
+    private func publish(_ state: borrowing AuthState) {
+        isOn.store(state.isEnabled, ordering: .relaxed)
+        changes.add(1, ordering: .releasing)
     }
 
     /// See `AuthState.takeUnstoredRoles`.
@@ -136,7 +152,7 @@ package final class AuthStore: Sendable {
     func restore(_ stored: StoredAuth) {
         state.withLock { state in
             state = AuthState(stored)
-            isOn.store(state.isEnabled, ordering: .relaxed)
+            publish(state)
         }
         tokens?.removeAll()
     }

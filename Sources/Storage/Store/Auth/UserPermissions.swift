@@ -1,10 +1,12 @@
+import MVCC
+
 /// What one user may do with keys, as of one auth revision: the union of all its roles.
 package struct UserPermissions: Sendable, Equatable {
     /// What a request does with a key.
     package enum Access: Sendable { case read, write }
 
     /// A user with the role root may do everything.
-    let isRoot: Bool
+    package let isRoot: Bool
     let readable: KeyIntervals
     let writable: KeyIntervals
 
@@ -31,6 +33,10 @@ package struct UserPermissions: Sendable, Equatable {
         if isRoot { return }
         let allowed = access == .read ? readable : writable
         guard allowed.contain(key: key, rangeEnd: rangeEnd) else { throw .permissionDenied }
+    }
+
+    package func check(_ access: Access, _ range: KeyRange) throws(StoreError) {
+        try check(access, range.start, range.rangeEnd)
     }
 
     /// A lease whose keys the user may not write cannot be revoked by it, and takes no keys from it either

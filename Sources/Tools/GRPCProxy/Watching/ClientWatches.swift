@@ -220,6 +220,16 @@ final class ClientWatches: GRPCHandler {
         send(answer, to: follower.hasBegun ? follower.id : -1)
     }
 
+    /// Ends a watcher whose user has lost the permission. As at a member, the stream ends with its last one.
+    func denied(_ follower: Follower, _ status: GRPCStatus) {
+        guard followers.removeValue(forKey: follower.id) != nil else { return }
+        if followers.isEmpty { return end(status) }
+        var answer = calls.header.encoded(revision: calls.header.revision)
+        answer.appendField(4, true)
+        answer.appendField(6, always: Array(status.goText.utf8))
+        send(answer, to: follower.id)
+    }
+
     /// `message`: a WatchResponse without an id, which follows: fields may come in any order.
     func send(_ message: [UInt8], to id: Int64) {
         guard call.isOpen else { return }

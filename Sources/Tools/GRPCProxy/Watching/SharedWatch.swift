@@ -182,14 +182,16 @@ final class SharedWatch: StayingHandler {
     }
 
     private func canceled(_ answer: WatchAnswer) {
+        for follower in dropFollowers() { follower.client.canceled(follower, answer) }
+    }
+
+    private func dropFollowers() -> [Follower] {
         let ended = followers
         followers = []
         close()
         watches.dropped(ended.count)
-        for follower in ended {
-            follower.source = nil
-            follower.client.canceled(follower, answer)
-        }
+        for follower in ended { follower.source = nil }
+        return ended
     }
 
     /// Nothing has happened to the keys up to the revision of the header.
@@ -252,7 +254,12 @@ final class SharedWatch: StayingHandler {
         guard call === self.call else { return }
         self.call = nil
         cancel(successor.take())
-        let isLost = status.code == .unavailable || status.code == .internal || status.code == .ok
+        if status.code == .permissionDenied, !isWithinRevision {
+            for follower in dropFollowers() { follower.client.denied(follower, status) }
+            return
+        }
+        // Only the client can log in.
+        let isLost = [.unavailable, .internal, .ok].contains(status.code) && status != .needsLogin
         // Who has half of a revision has to begin again by himself.
         if !isLost || isWithinRevision || status.isLeaderless && subject.caller.requiresLeader {
             let clients = followers.map(\.client)
