@@ -1,4 +1,5 @@
 import Raft
+import Wire
 
 /// The store after one entry of the log.
 package struct Moment: Equatable, Sendable {
@@ -46,6 +47,20 @@ extension Entry {
     /// A request has an id of its own, so two logs that have it are of one history up to there. The entries
     /// of elections and of a founding are the same in many histories.
     var isRequest: Bool { kind == .normal && !data.isEmpty }
+
+    /// Requests about users count as equal by their headers, because release 1.6.0 has left their passwords
+    /// in the archive.
+    static func areOfOneHistory(_ one: Entry, _ other: Entry) -> Bool {
+        one == other || one.id == other.id && one.authHeader != nil && one.authHeader == other.authHeader
+    }
+
+    /// The header of an InternalRaftRequest that logs in, adds a user or changes a password.
+    private var authHeader: [UInt8]? {
+        guard let fields = try? Fields(decoding: data), [1012, 1100, 1103].contains(where: fields.has) else {
+            return nil
+        }
+        return fields.bytes(100)
+    }
 }
 
 /// The moment that a restore asks for.

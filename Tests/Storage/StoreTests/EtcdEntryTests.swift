@@ -28,6 +28,28 @@ import Wire
         #expect(survivors(entry(version, isBare: false)) == [6, 7])
     }
 
+    /// An entry that changes the password of ann.
+    private func passwordChange(_ password: String, hash: String) -> [UInt8] {
+        var (request, data) = ([UInt8](), [UInt8]())
+        request.appendField(1, always: Array("ann".utf8))
+        if !password.isEmpty { request.appendField(2, always: Array(password.utf8)) }
+        if !hash.isEmpty { request.appendField(3, always: Array(hash.utf8)) }
+        data.appendField(100, always: [8, 1] as [UInt8])
+        data.appendField(1103, always: request)
+        return data
+    }
+
+    @Test func `a password that is withheld is not for 3.4`() {
+        #expect(survivors(passwordChange("secret", hash: "aGFzaA==")) == [4, 5, 6, 7])
+        #expect(survivors(passwordChange("withheld:abc", hash: "aGFzaA==")) == [5, 6, 7])
+    }
+
+    @Test func `an entry without its password keeps all else`() {
+        let entry = Entry(id: .zero, data: passwordChange("secret", hash: "aGFzaA=="))
+        #expect(entry.withoutPassword.data == passwordChange("", hash: "aGFzaA=="))
+        #expect(entry.withoutPassword.withoutPassword == entry.withoutPassword)
+    }
+
     @Test func `a write of the v2 API ends 3.6 and later`() {
         var data: [UInt8] = []
         data.appendField(2, always: Array("PUT".utf8))

@@ -49,7 +49,7 @@ struct Stretch {
         let (own, others) = (
             run.entries(after: start, through: to.index), other.run.entries(after: start, through: to.index)
         )
-        guard isInside, own == others else { return .different }
+        guard isInside, own.elementsEqual(others, by: Entry.areOfOneHistory) else { return .different }
         return own.contains(where: \.isRequest) ? .same : unproven
     }
 }

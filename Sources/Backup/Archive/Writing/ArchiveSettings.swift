@@ -16,6 +16,8 @@ package struct ArchiveSettings: Sendable {
     package var sparedDirectories: [String] = []
     /// Returns what the member needs free there for its next snapshot.
     package var memberReserve: @Sendable () -> UInt64 = { 0 }
+    /// Returns an entry of the WAL as the archive may have it. It must give the same on every member.
+    package var withoutSecrets: @Sendable (Entry) -> Entry = { $0 }
 
     package init(directory: String, identity: LogMetadata, tag: String, logDirectory: String) {
         self.directory = directory

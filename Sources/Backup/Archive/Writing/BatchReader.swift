@@ -48,8 +48,9 @@ final class BatchReader {
         var entries = try read(request)[...]
         guard entries.last?.index == last.end.index else { throw .unmarked }
         return try marks.map { mark throws(GapCause) in
-            var batch = Batch(Array(entries.prefix { $0.index <= mark.end.index }), end: mark.end)
-            guard batch.entries.last.map(mark.ends) == true else { throw .otherEntries }
+            let logged = entries.prefix { $0.index <= mark.end.index }
+            guard logged.last.map(mark.ends) == true else { throw .otherEntries }
+            var batch = Batch(logged.map(settings.withoutSecrets), end: mark.end)
             entries.removeFirst(batch.entries.count)
             batch.isLate = batch.entries[0].index <= mark.after
             return batch

@@ -22,8 +22,10 @@ struct Resumption {
         let end = stretch.to.index
         let from = max(stretch.from.index, end.lowered(by: Limits.comparedEntries))
         let logged = Self.entries(in: settings.logDirectory, after: from, through: end, on: settings.logDisk)
-        let archived = run.entries(after: from, through: end)
-        guard archived.contains(where: \.isRequest), logged.count == Int(end - from), logged == archived
+        // Release 1.6.0 has archived the entries as they were.
+        let archived = run.entries(after: from, through: end).map(settings.withoutSecrets)
+        guard archived.contains(where: \.isRequest), logged.count == Int(end - from),
+            logged.map(settings.withoutSecrets) == archived
         else { return nil }
         self.end = stretch.to
         self.base = base.header

@@ -57,6 +57,7 @@ final class ArchiveLink: Sendable {
         settings.retention = Retention(
             age: flags.retention > .zero ? flags.retention : nil,
             sizeMax: flags.bytesMax > 0 ? UInt64(flags.bytesMax) : nil)
+        settings.withoutSecrets = { $0.withoutPassword }
         settings.sparedDirectories = [directory.snapshots, directory.wal]
         settings.memberReserve = { [status = links.status] in UInt64(status.volume?.nextSnapshot.bytes ?? 0) }
         let start = store.keyspace.moment(at: state.consistentIndex)

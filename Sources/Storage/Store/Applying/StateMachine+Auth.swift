@@ -1,4 +1,3 @@
-import COpenSSL
 import EtcdAPI
 import MVCC
 import Wire
@@ -128,11 +127,8 @@ extension StateMachine {
             guard let hash = [UInt8](base64: request.bytes(hashField)) else { throw .noPasswordUser }
             return hash
         }
-        let seed = request.bytes(1) + auth.revision.bigEndianBytes
-        var digest = [UInt8](repeating: 0, count: Int(SHA256_DIGEST_LENGTH))
-        unsafe SHA256(seed, seed.count, &digest)
         do {
-            return try Bcrypt.hash(password, cost: 10, salt: Array(digest.prefix(Bcrypt.saltSize)))
+            return try PasswordFields.hash(password, seed: request.bytes(1) + auth.revision.bigEndianBytes)
         } catch {
             throw .noPasswordUser
         }

@@ -62,11 +62,19 @@ package struct Compatibility: Sendable {
     }
 
     /// The field `password` of an entry. etcd 3.4 ignores the hash and hashes this field, so without it the
-    /// empty password would be valid there. While such a member is only possible, it gets one that nobody
-    /// knows.
+    /// empty password would be valid there. Unless such a member has to apply the entry, the field gets a
+    /// password that nobody knows, and by which a later one gets a snapshot instead (`EtcdRelease.canApply`).
     package func logged(password: [UInt8]) -> [UInt8] {
         guard !password.isEmpty, mayHaveEtcd3_4 else { return [] }
-        return hasEtcd3_4 ? password : SimpleTokens.drawLetters()
+        let needsPassword = releases.contains { $0.version < .v3_5 } || missesEtcd && !commitsWithoutEtcd
+        return needsPassword ? password : PasswordFields.withheld + SimpleTokens.drawLetters()
+    }
+
+    /// Whether no etcd is connected, and the members of this server are a majority.
+    private var commitsWithoutEtcd: Bool {
+        let voters = membership.members.filter { !$0.isLearner }
+        let own = voters.count { $0.id == membership.localID || programsByID[$0.id]??.isEtcd == false }
+        return 2 * own > voters.count && !meetsEtcd
     }
 
     /// Names the member for whose sake a request that depends on these differences must not be proposed.
@@ -88,11 +96,9 @@ package struct Compatibility: Sendable {
             guard let known = program(member), known.isEtcd else { continue }
             if let found = text(member, "runs etcd \(known.version.text)", known.version) { return found }
         }
-        let voters = members.filter { !$0.isLearner }
-        let own = voters.count { $0.id == membership.localID || program($0)?.isEtcd == false }
-        if 2 * own > voters.count, !meetsEtcd, !differences.contains(.init(.learner)) { return nil }
+        if commitsWithoutEtcd, !differences.contains(.init(.learner)) { return nil }
         let version = membership.servedVersion
-        return voters.first { $0.id != membership.localID && program($0) == nil }
+        return members.first { !$0.isLearner && $0.id != membership.localID && program($0) == nil }
             .flatMap { text($0, "is not connected and may run etcd \(version.shortText)", version) }
     }
 
@@ -118,12 +124,5 @@ package struct Compatibility: Sendable {
         // No cluster has both 3.4 and 3.7, and 3.7 ends on the entries that only 3.4 needs.
         if programs.contains(where: { $0.map { $0.isEtcd && $0.version >= .v3_7 } ?? false }) { return false }
         return programs.contains { $0.map { $0.version < .v3_5 } ?? true }
-    }
-
-    /// Whether a member is connected with etcd 3.4, or the cluster has that version: any member may then be
-    /// turned into one, and apply the entries that it has not applied yet.
-    package var hasEtcd3_4: Bool {
-        let isOld = clusterVersion.map { $0 > Self.provisionalVersion && $0 < .v3_5 } ?? false
-        return isOld || programs.contains { $0.map { $0.version < .v3_5 } ?? false }
     }
 }

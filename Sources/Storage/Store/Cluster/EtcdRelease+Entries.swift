@@ -11,6 +11,7 @@ extension EtcdRelease {
     ///     one that lists `EtcdDifferences`               with one of them
     ///     a learner, a lease checkpoint                  before 3.4
     ///     a request that 3.5 has added                   before 3.5
+    ///     the hash of a password without the password    before 3.5
     ///     a cluster version                              of a lower version
     ///     a v2 request for attributes or the version     from 3.7 on
     ///     any other v2 request                           from 3.6 on
@@ -43,6 +44,8 @@ extension EtcdRelease {
             let wanted = try? MembershipClusterVersionSetRequest(serializedBytes: bytes.copied(request.at))
             return isAtLeast(5) && reaches(wanted?.ver ?? "")
         case .clusterMemberAttrSet, .downgradeInfoSet, .authStatus: return isAtLeast(5)
+        case .authUserAdd, .authUserChangePassword:
+            return isAtLeast(5) || PasswordFields(request, in: bytes)?.isWithheld != true
         case .downgradeVersionTest: return isAtLeast(6)
         case .leaseCheckpoint: return !has(.leaseCheckpoint)
         default: return request.kind != nil
