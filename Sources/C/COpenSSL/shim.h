@@ -49,6 +49,14 @@ static inline void openssl_start(void) {
   OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG | OPENSSL_INIT_NO_ATEXIT, NULL);
 }
 
+// The key exchanges of Go's crypto/tls. OpenSSL would add the finite fields, of which the largest takes 140 ms
+// before the client has shown who it is. A client sends its shares for those with a star.
+#if OPENSSL_VERSION_NUMBER >= 0x30500000L
+#define OPENSSL_GO_GROUPS "*X25519MLKEM768:SecP256r1MLKEM768:SecP384r1MLKEM1024:*X25519:P-256:P-384:P-521"
+#else
+#define OPENSSL_GO_GROUPS "X25519:P-256:P-384:P-521"
+#endif
+
 /// No renegotiation, no session kept, and no buffers held by an idle connection. The algorithms are Go's, in
 /// its order. They are listed here and the strength of keys is checked by the module TLS, so no security
 /// level applies.
@@ -58,6 +66,7 @@ static inline void openssl_configure(SSL_CTX *context, int oldest, int newest) {
       context,
       "rsa_pss_rsae_sha256:ecdsa_secp256r1_sha256:ed25519:rsa_pss_rsae_sha384:rsa_pss_rsae_sha512:"
       "rsa_pkcs1_sha256:rsa_pkcs1_sha384:rsa_pkcs1_sha512:ecdsa_secp384r1_sha384:ecdsa_secp521r1_sha512");
+  SSL_CTX_set1_groups_list(context, OPENSSL_GO_GROUPS);
   SSL_CTX_set_ciphersuites(
       context, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256");
   SSL_CTX_set_options(context, SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);

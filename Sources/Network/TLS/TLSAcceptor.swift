@@ -79,6 +79,13 @@ package final class TLSAcceptor {
         session = begun
     }
 
+    /// Tells of a connection that is closed after its handshake.
+    func report(_ error: TLSError, of peer: SocketAddress, commonName: [UInt8]?) {
+        var refusal = Refusal(peer: peer, error: error)
+        refusal.commonName = commonName.map { String(decoding: $0, as: UTF8.self) }
+        refused(refusal)
+    }
+
     func hasWaited(since start: MonotonicTime) -> Bool { loop.now - start >= Self.patience }
 
     // Turns.

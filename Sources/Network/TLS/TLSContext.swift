@@ -5,6 +5,7 @@ import COpenSSL
 @safe package final class TLSContext {
     private let identity: () -> TLSCredentials
     let side: TLSCredentials.Side
+    let revocations: RevocationWatch
     /// The type of the BIOs of the sessions of this context.
     let wireMethod = unsafe makeWireMethod()
     /// The buffer into which connections decrypt and from which they encrypt, one connection at a time and
@@ -28,6 +29,7 @@ import COpenSSL
     package init(_ side: TLSCredentials.Side, _ identity: @escaping () -> TLSCredentials) {
         self.side = side
         self.identity = identity
+        revocations = RevocationWatch(identity)
         unsafe plain = .allocate(byteCount: Self.plainBytes, alignment: 64)
     }
 

@@ -41,7 +41,7 @@ import Glibc
     /// The number of trusted certificates.
     package var authorityCount: Int { roots.all.count }
 
-    var verifiesPeer: Bool { settings.peer != .anyone }
+    package var verifiesPeer: Bool { settings.peer != .anyone }
 
     /// Reads the files now. Throws `material`, with Go's text, when one cannot be used.
     package init(_ side: Side, _ settings: TLSSettings) throws(TLSError) {
@@ -75,7 +75,8 @@ import Glibc
         case .client:
             _ = unsafe SSL_CTX_set_alpn_protos(context, protocols.baseAddress, UInt32(protocols.count))
         case .server:
-            unsafe openssl_resume_sessions(context)
+            // A ticket has no intermediate certificates, which a later revocation list may name.
+            if settings.revocationListFile == nil { unsafe openssl_resume_sessions(context) }
             unsafe SSL_CTX_set_alpn_select_cb(
                 context, onSelectProtocol, Unmanaged.passUnretained(self).toOpaque())
         }
@@ -177,17 +178,37 @@ import Glibc
         } catch {
             throw Rejection(error)
         }
-        for (place, certificate) in presented.enumerated() where revoked.contains(certificate.serial) {
-            // A root has given its serial number to itself, and revocation lists are about certificates that
-            // an authority has signed.
-            if place > 0, certificate.isSelfIssued, roots.contains(certificate) { continue }
-            let digits = certificate.serial.map { String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }
-            throw Rejection(objection: .refused("transport: certificate serial \(digits.joined()) revoked"))
+        if let objection = revocation(among: revocableSerials(of: presented)) {
+            throw Rejection(objection: objection)
         }
         guard isAllowed(presented[0]) else {
             throw Rejection(objection: .nameNotAllowed)
         }
         return end
+    }
+
+    /// A root has given its serial number to itself, and revocation lists are about certificates that an
+    /// authority has signed.
+    func revocableSerials(of presented: [Certificate]) -> [[UInt8]] {
+        presented.enumerated().filter { $0 == 0 || !$1.isSelfIssued || !roots.contains($1) }.map { $1.serial }
+    }
+
+    /// The refusal for the first of these serial numbers that is revoked, or nil.
+    func revocation(among serials: [[UInt8]]) -> TLSError? {
+        serials.first(where: revoked.contains).map { serial in
+            let digits = serial.map { String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }
+            return .refused("transport: certificate serial \(digits.joined()) revoked")
+        }
+    }
+
+    /// Whether this port accepts whatever one of the authorities of the `other` port has signed.
+    package func acceptsClients(of other: TLSCredentials) -> Bool {
+        defer { ERR_clear_error() }
+        let now = Int64(time(nil))
+        return settings.names == .any
+            && other.roots.all.contains {
+                (try? ChainCheck.verify([$0], roots: roots, purpose: .client, host: nil, now: now)) != nil
+            }
     }
 
     private func isAllowed(_ certificate: Certificate) -> Bool {

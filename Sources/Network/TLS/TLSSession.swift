@@ -18,8 +18,8 @@ import Net
 @safe package final class TLSSession: ByteCarrier {
     private enum State { case greeting, checking, secure, plain, over }
 
-    private let connection: Connection
-    private let context: TLSContext
+    let connection: Connection
+    let context: TLSContext
     let credentials: TLSCredentials
     /// The acceptor of a server, which decides when this session does its handshake.
     private let acceptor: TLSAcceptor?
@@ -28,8 +28,8 @@ import Net
     /// True when the first bytes of the client were TLS.
     private(set) var hasBegun = false
     /// OpenSSL's SSL and its BIO. This object owns the SSL.
-    private let ssl: OpaquePointer
-    private let host: String
+    let ssl: OpaquePointer
+    let host: String
     private var state = State.greeting
     private var machine: (any ByteMachine)?
     /// True when the other side has said that it will send no more.
@@ -39,8 +39,8 @@ import Net
     /// The common name of the other side's certificate, if that certificate had to be signed.
     package private(set) var peerCommonName: [UInt8]?
     /// The error found in the other side's certificate.
-    private var rejection: TLSError?
-    private(set) var refusedName: String?
+    var rejection: TLSError?
+    var refusedName: String?
     private let start: MonotonicTime
 
     /// Received bytes that OpenSSL has not read yet. They exist only during `received`.
@@ -239,6 +239,7 @@ import Net
             tell(acceptor?.hasWaited(since: start) == true ? .timeout : .ended)
         }
         state = .over
+        context.revocations.remove(self)
         machine?.closed()
         machine = nil
     }
@@ -327,6 +328,13 @@ import Net
         if unsent.isEmpty { connection.close() } else { connection.closeWhenFlushed() }
     }
 
+    /// Closes the connection at once, because a new revocation list names one of its certificates.
+    func revoke(_ error: TLSError) {
+        if state == .secure { acceptor?.report(error, of: connection.peer, commonName: peerCommonName) }
+        fail(error)
+        connection.close()
+    }
+
     private func tell(_ error: TLSError?) {
         let whenGreeted = whenGreeted
         self.whenGreeted = nil
@@ -335,35 +343,6 @@ import Net
 
     /// The reason for which the last call has failed.
     private func error() -> TLSError { rejection ?? .last }
-
-    /// Examines the certificates that the other side has sent. Returns nil if they are accepted.
-    func examine(_ received: [OpaquePointer]) -> Rejection? {
-        var presented: [Certificate] = []
-        do throws(Rejection) {
-            for place in unsafe received.indices {
-                do throws(CertificateError) {
-                    presented.append(unsafe try Certificate(received: received[place]))
-                } catch {
-                    throw Rejection(error)
-                }
-            }
-            presented.first?.hideKeyUsageFromLibrary()
-            guard credentials.verifiesPeer else { return nil }
-            let end = try credentials.judge(presented, host: context.side == .client ? host : nil)
-            unsafe openssl_resume_until(ssl, end)
-            return nil
-        } catch {
-            guard credentials.verifiesPeer else { return nil }
-            rejection = error.error
-            refusedName = presented.first?.subject.commonName
-            return error
-        }
-    }
-
-    /// The host that the client asks for (SNI), or nil.
-    var askedHost: String? {
-        unsafe SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name).map { unsafe String(cString: $0) }
-    }
 
     // The wire as OpenSSL sees it.
 
