@@ -1,21 +1,36 @@
 import Net
+import Synchronization
 import Terminal
 
 /// A `ChildProcess` for which a task waits.
 enum Subprocess {
     /// Runs it to its end, and answers its status; 128 and more: the signal that ended it. `variables` are
-    /// added to ours, as `NAME=value`.
-    static func run(_ arguments: [[UInt8]], variables: [[UInt8]]) async throws(Exit) -> Int32 {
+    /// added to ours, as `NAME=value`. If the task is cancelled, the program has `grace` to end.
+    static func run(_ arguments: [[UInt8]], variables: [[UInt8]], grace: Duration = .seconds(1))
+        async throws(Exit) -> Int32
+    {
         let child: ChildProcess
         do throws(Failure) { child = try ChildProcess(arguments, variables: variables) } catch {
             throw Exit(.error, error.description)
         }
-        return await withCheckedContinuation { continuation in
-            // A thread, because a task that waits would keep another from renewing a lease.
+        let ending = Mutex<Task<Void, Never>?>(nil)
+        let status = await withTaskCancellationHandler {
+            await onThread { child.wait() }
+        } onCancel: {
+            ending.withLock { $0 = Task { await onThread { child.end(within: grace) } } }
+        }
+        // What the program has started may outlive it.
+        await ending.withLock { $0 }?.value
+        return status
+    }
+
+    /// A task that blocks would keep another from renewing a lease.
+    private static func onThread<Value: Sendable>(_ body: @escaping @Sendable () -> Value) async -> Value {
+        await withCheckedContinuation { continuation in
             do throws(NetError) {
-                _ = try Thread(name: "wait") { continuation.resume(returning: child.wait()) }
+                _ = try Thread(name: "wait") { continuation.resume(returning: body()) }
             } catch {
-                continuation.resume(returning: child.wait())
+                continuation.resume(returning: body())
             }
         }
     }

@@ -53,6 +53,30 @@ private func history() async throws -> FakeServer {
         }
     }
 
+    @Test func `a state that is kept is stale while its view has no member`() async throws {
+        let (watches, returns) = (Record<Bool>(), Record<Bool>())
+        let server = try await FakeServer.start { question in
+            guard question.method == Method.watch.path else { return try .message(RangeResponse()) }
+            let created = try WatchResponse.with { $0.created = true }.serializedBytes() as [UInt8]
+            let lost = GRPCStatus(.unavailable, "etcdserver: no leader")
+            if watches.append(true) == 1 { return FakeServer.Reply(messages: [created], end: lost) }
+            return returns.all.isEmpty ? .init(end: lost) : .init(messages: [created], end: nil)
+        }
+        let view = try Client(.patient(server.endpoint)).view(.all)
+        let states = Record<LiveView.State>()
+        let following = Task { for try await state in view { _ = states.append(state) } }
+        defer { following.cancel() }
+        func becomes(stale: Bool) async throws -> Bool {
+            for _ in 0..<3000 where states.all.first?.isStale != stale {
+                try await Task.sleep(for: .milliseconds(10))
+            }
+            return states.all.first?.isStale == stale
+        }
+        #expect(try await becomes(stale: true))
+        _ = returns.append(true)
+        #expect(try await becomes(stale: false) && states.all.count == 1)
+    }
+
     @Test func `addresses stay sorted in the same two arrays`() async throws {
         let server = try await history()
         var lists = Addresses(client: try Client(.patient(server.endpoint)), service: "").makeAsyncIterator()

@@ -10,6 +10,11 @@ public struct LiveView: AsyncSequence, Sendable {
     public struct State: Equatable, Sendable {
         public let revision: Int64
         fileprivate let table: Tables.Version
+        fileprivate let contact: Contact?
+
+        /// True while the view is cut off from the cluster, so that the keys may have changed unseen. It
+        /// changes on a state that the program keeps, for as long as the program iterates over the view.
+        public var isStale: Bool { contact?.isLost ?? true }
 
         public var keyValues: [Bytes: KeyValue] { table.value }
 
@@ -39,10 +44,10 @@ public struct LiveView: AsyncSequence, Sendable {
             switch try await follower.next() {
             case .keys(let found):
                 tables = Tables(Dictionary(found.map { ($0.key, $0) }) { $1 }, apply: Self.apply)
-                return State(revision: found.revision, table: tables.newest)
+                return State(revision: found.revision, table: tables.newest, contact: follower.contact)
             case .revision(let revision, let events):
                 tables.advance(by: events)
-                return State(revision: revision, table: tables.newest)
+                return State(revision: revision, table: tables.newest, contact: follower.contact)
             }
         }
 

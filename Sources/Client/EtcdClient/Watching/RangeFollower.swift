@@ -18,6 +18,9 @@ struct RangeFollower {
         self.range = range
     }
 
+    /// That of the watch which follows the keys that were read last.
+    var contact: Contact? { watch?.watcher.contact }
+
     mutating func next(isolation: isolated (any Actor)? = #isolation) async throws(EtcdError) -> Step {
         if Task.isCancelled { throw .cancelled }
         while pending.isEmpty {

@@ -29,6 +29,7 @@ package actor Watcher {
     /// Only for a watch that begins behind a revision which the store has had.
     private let endsAtRestore: Bool
     private var lastHeader: ResponseHeader?
+    nonisolated let contact = Contact()
 
     init(_ transport: Transport, _ request: WatchCreateRequest, endsAtRestore: Bool = false) {
         self.endsAtRestore = endsAtRestore
@@ -99,7 +100,7 @@ package actor Watcher {
         switch await transport.next(number) {
         case .messages(let messages): unread = messages.reversed()
         case .ended(let status):
-            call = nil
+            (call, contact.isLost) = (nil, true)
             await transport.release(number)
             let error = EtcdError(status)
             guard await transport.forgetToken(after: status) || error.isTransient || error.code == .internal
@@ -147,6 +148,7 @@ package actor Watcher {
     /// Notes how far the watch is; false for what is no news to its reader.
     private func take(_ response: EtcdAPI.WatchResponse) async throws(EtcdError) -> Bool {
         pause = Transport.pauseMin
+        contact.isLost = response.canceled
         if response.canceled {
             unread = []
             if let call = call.take() { await transport.release(call) }

@@ -29,18 +29,22 @@ extension Etcdctl {
         try await lock.unlock()
     }
 
-    /// Runs a program while the lock is held, and ends as it does.
+    /// Runs a program while the lock is held, and ends as it does. The loss of the lock ends the program.
     private static func run(_ program: [[UInt8]], under lock: Lock) async throws {
         Interruption.whenItComes {}  // the program gets it too, and decides
         let variables = [
             "ETCD_LOCK_KEY=".utf8 + lock.key.array, Array("ETCD_LOCK_REV=\(lock.revision)".utf8),
         ]
+        // The work is cancelled a sixth of the TTL before the lease can end.
+        let grace = min(lock.lease.timeToLive / 8, .seconds(30))
         let status: Int32
-        do throws(Exit) { status = try await Subprocess.run(program, variables: variables) } catch {
-            try await lock.unlock()
-            throw error
+        do {
+            status = try await lock.run { _ in
+                try await Subprocess.run(program, variables: variables, grace: grace)
+            }
+        } catch let error as EtcdError where error.code == .aborted {
+            throw Exit(.error, "session expired")
         }
-        try await lock.unlock()
         if status != 0 {
             report("Error: exit status \(status)")
             throw Exit(status: status)
