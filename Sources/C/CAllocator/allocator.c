@@ -1,17 +1,38 @@
 #include "allocator.h"
 
 #include <jemalloc/jemalloc.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/types.h>
 
-// Freed pages are kept for a second, not ten. One thread returns them, so that an idle member does it too.
-const char *malloc_conf = "background_thread:true,max_background_threads:1,dirty_decay_ms:1000";
+// Freed pages are kept for a second, not ten.
+const char *malloc_conf = "max_background_threads:1,dirty_decay_ms:1000";
+
+// Where the kernel gives huge pages to all, each stack and each arena would take 2 MiB at its first byte. This
+// runs before any library has touched memory.
+static void refuse_huge_pages(void) { prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0); }
+__attribute__((used, retain, section(".preinit_array"))) static void (*const first_step)(void) = refuse_huge_pages;
+
+static bool is_configured(const char *option) {
+    const char *settings = getenv("MALLOC_CONF");
+    return settings && strstr(settings, option);
+}
+
+void allocator_return_freed_pages(void) {
+    if (is_configured("background_thread:")) return;
+    bool runs = true;
+    if (mallctl("background_thread", NULL, NULL, &runs, sizeof runs) == 0) return;
+    // jemalloc would leave the pages to the thread that it has failed to start.
+    runs = false;
+    mallctl("background_thread", NULL, NULL, &runs, sizeof runs);
+    allocator_keep_no_freed_pages();
+}
 
 void allocator_keep_no_freed_pages(void) {
-    const char *settings = getenv("MALLOC_CONF");
-    if (settings && strstr(settings, "dirty_decay_ms")) return;
+    if (is_configured("dirty_decay_ms")) return;
     ssize_t time = 0;
     unsigned count = 0;
     size_t size = sizeof count;

@@ -3,6 +3,10 @@
 #include <stdint.h>
 #include <string.h>
 
+#if MDB_VERSION_MAJOR != 0 || MDB_VERSION_MINOR != 9
+#error "Build with LMDB 0.9. The files of other releases differ, so every database would be taken for damaged."
+#endif
+
 /// LMDB's own order of keys (their bytes, then their length), told by eight bytes at a time: those of one
 /// transaction differ behind their first eight. A Range of 1000 keys of a million that were written in random
 /// order took 14 % less processor time when the first eight were compared at once, and 14 % less again when

@@ -68,16 +68,19 @@ static void report(int number, void *context) {
         (void)!write(output.fd, text.bytes, text.size);
 }
 
-void platform_crash(int number, void *context) {
+static bool is_fault(int number, const siginfo_t *information) {
+    return information->si_code > 0 && (number == SIGSEGV || number == SIGBUS || number == SIGILL);
+}
+
+static void quit(int number) { _exit(128 + number); }
+
+void platform_crash(int number, siginfo_t *information, void *context) {
     if (is_reporting) report(number, context);
+    // Process 1 has no default actions. Only a fault that comes again still ends it.
+    if (getpid() == 1 && !is_fault(number, information)) _exit(128 + number);
     // The signal arrives when the handler returns, so a core dump shows the thread as it was.
     (void)signal(number, SIG_DFL);
     (void)raise(number);
-}
-
-static void handle(int number, siginfo_t *information, void *context) {
-    (void)information;
-    platform_crash(number, context);
 }
 
 /// The first object is the program.
@@ -95,9 +98,10 @@ void platform_report_crashes(const char *commit) {
     stack_end = (uintptr_t)__libc_stack_end;
     is_reporting = true;
     sigaltstack(&(stack_t){.ss_sp = second_stack, .ss_size = sizeof second_stack}, NULL);
-    struct sigaction action = {.sa_sigaction = handle, .sa_flags = SA_SIGINFO | SA_ONSTACK};
+    struct sigaction action = {.sa_sigaction = platform_crash, .sa_flags = SA_SIGINFO | SA_ONSTACK};
     for (size_t index = 0; index < SIGNAL_COUNT; index++)
         sigaction(fatal_signals[index].number, &action, NULL);
+    if (getpid() == 1) (void)signal(SIGQUIT, quit);
 }
 
 void run_reporting_crashes(const char *name, void (*body)(void *), void *context) {

@@ -30,7 +30,7 @@ enum MapFaults {
         unsafe action.__sigaction_handler.sa_sigaction = { number, information, context in
             let address = unsafe UInt(bitPattern: information?.pointee._sifields._sigfault.si_addr)
             MapFaults.stopIfInMap(address)
-            unsafe platform_crash(number, context)
+            unsafe platform_crash(number, information, context)
         }
         for number in [SIGBUS, SIGSEGV] { unsafe sigaction(number, &action, nil) }
     }
