@@ -35,7 +35,7 @@ auto-compaction-mode: periodic
 auto-compaction-retention: "0"
 
 # Access.
-# Without `cors` pages of all origins may send requests, or with `enable-ui` only the console.
+# Without `cors` the pages of other sites may send no requests.
 enable-ui: false
 ui-read-only: false
 cors:

@@ -45,6 +45,7 @@ TROUBLES = [
     ("LeaderChanges", {"etcd_server_leader_changes_seen_total": "0+1x30"}),
     ("Alarm", {"etcd_debugging_server_alarms": "1x30"}),
     ("MembersDiffer", {"etcd_server_member_to_replace": "1x30"}),
+    ("TwoClusters", {'etcd_server_foreign_peers,peers="a"': "1x30"}),
     ("Healing", {"etcd_server_is_healing": "1x30"}),
     ("Damage", {"etcd_disk_scrub_damages_total": "0x10 1x20"}),
     ("SnapshotsFail", {"etcd_disk_snapshot_failing": "1x30"}),

@@ -82,6 +82,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has lost data for good; etcdctl doctor says which"
+      - alert: EtcdTwoClusters
+        expr: max without (peers) (etcd_server_foreign_peers{job=~".*etcd.*"}) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has peers that serve another cluster; etcdctl doctor says which"
       - alert: EtcdArchive
         expr: etcd_archive_failing{job=~".*etcd.*"} == 1 or etcd_archive_lag_seconds{job=~".*etcd.*"} > 60
         for: 5m

@@ -102,7 +102,8 @@ extension TransferError: CustomStringConvertible {
         case .laterCluster(let path, let version):
             "\(path) is of a cluster of version \(version), and this program is "
                 + "\(ClusterVersion.newest.shortText): start etcd again, and lower the version of the "
-                + "cluster with `etcdctl downgrade enable`"
+                + "cluster with `etcdctl downgrade enable \(ClusterVersion.newest.shortText)`. Then stop all "
+                + "members before you swap the first, because this server runs beside no later etcd"
         case .notOurs(let path): "\(path) is the database of a real etcd: restore it first"
         }
     }

@@ -59,7 +59,7 @@ extension Examination {
         }
         findings += lostData(etcdctl) + memory(etcdctl)
         return findings + volume() + disk() + overload(etcdctl) + files() + certificates() + elections()
-            + carelessClients(etcdctl) + archive() + damage()
+            + peerPort() + carelessClients(etcdctl) + archive() + damage()
     }
 
     private var journal: String { Supervisor.local.log(of: name) }
@@ -181,6 +181,14 @@ extension Examination {
                 "openssl x509 -noout -enddate -in \(file.shellWord)  # on the machine of \(name)"
             if days <= 0 { return .problem(name, "uses a certificate that has expired: \(file)", next: next) }
             return .warning(name, "uses a certificate that expires in \(Int(days)) days: \(file)", next: next)
+        }
+    }
+
+    private func peerPort() -> [Finding] {
+        metrics.values("etcd_server_peer_port_open", by: "reason").map {
+            .warning(
+                name, "lets an application act as a member, with all rights: \($0.label)",
+                next: "etcd --check  # on the machine of \(name); see docs/SECURITY.md#the-peer-port")
         }
     }
 

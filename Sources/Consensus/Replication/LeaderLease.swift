@@ -9,7 +9,7 @@ import Raft
 /// other half is for clocks that run at different speeds. The lease ends at once when the leader asks another
 /// member to take over (`Node.Status.hasOfferedLeadership`).
 ///
-/// Times are those of one monotonic clock.
+/// Times are those of one monotonic clock, which goes on while the machine is suspended.
 package struct LeaderLease: Sendable {
     private let length: Duration
     private var term = Term(0)

@@ -7,8 +7,8 @@ extension CollectedSettings {
         adoptRetired(&notices)
         adjustForGiven()
         try settings.normalizeLogging()
-        if case let web = settings.configuration.web, web.consoleEnabled, web.allowedOrigins.contains("*") {
-            notices.append(.warning("--cors=* lets every page in a browser of the console send requests"))
+        if settings.configuration.web.allowedOrigins.contains("*") {
+            notices.append(.warning("--cors=* lets every page in a browser send requests to this member"))
         }
         try settings.check(notices: &notices)
         try checkAdvertised()
@@ -67,18 +67,12 @@ extension CollectedSettings {
         if !isFromFile && given.contains("listen-client-urls") && !given.contains("advertise-client-urls") {
             settings.configuration.cluster.advertiseClientURLs = []
         }
-        if settings.configuration.web.consoleEnabled {
-            // The console brings browsers to the client port, and with them every page that they have open.
-            if !given.contains("cors") { settings.configuration.web.allowedOrigins = [] }
-            // The flag wants a port, as in etcd, and browsers leave the usual ones out.
-            for origin in settings.configuration.web.allowedOrigins {
-                for (scheme, port) in [("http://", ":80"), ("https://", ":443")]
-                where origin.hasPrefix(scheme) && origin.hasSuffix(port) {
-                    settings.configuration.web.allowedOrigins.append(String(origin.dropLast(port.count)))
-                }
+        // The flag wants a port, as in etcd, and browsers leave the usual ones out.
+        for origin in settings.configuration.web.allowedOrigins {
+            for (scheme, port) in [("http://", ":80"), ("https://", ":443")]
+            where origin.hasPrefix(scheme) && origin.hasSuffix(port) {
+                settings.configuration.web.allowedOrigins.append(String(origin.dropLast(port.count)))
             }
-        } else if settings.configuration.web.allowedOrigins.isEmpty {
-            settings.configuration.web.allowedOrigins = ["*"]
         }
         if settings.configuration.web.allowedHosts.isEmpty { settings.configuration.web.allowedHosts = ["*"] }
         if settings.autoCompactionRetention.isEmpty { settings.autoCompactionRetention = "0" }

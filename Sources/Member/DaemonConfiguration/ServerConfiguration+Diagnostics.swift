@@ -27,8 +27,8 @@ extension ServerConfiguration {
 
     /// Who may speak plain HTTP to the client port, and what it shows.
     package struct Web: Sendable, Equatable {
-        /// `--cors`: allowed origins; contains `*` for all. With the console it is empty unless it is given.
-        package var allowedOrigins = ["*"]
+        /// `--cors`: the other sites whose pages may send requests; contains `*` for all.
+        package var allowedOrigins: [String] = []
         /// `--host-whitelist`: allowed host names; contains `*` for all.
         package var allowedHosts = ["*"]
         /// `--enable-grpc-gateway`.

@@ -53,6 +53,7 @@ package final class MemberStatus: Sendable {
     /// The value of `allowsLocalReads`, written under the lock of `state`. Every request reads it.
     private let readsLocally = Atomic(false)
     private let diverged = Atomic(false)
+    private let mistaken = Atomic(false)
     private let unproved = Atomic(false)
     private let stopStage = Mutex(StopStage.running)
 
@@ -68,6 +69,12 @@ package final class MemberStatus: Sendable {
     package var hasDiverged: Bool {
         get { diverged.load(ordering: .relaxed) }
         set { diverged.store(newValue, ordering: .relaxed) }
+    }
+
+    /// See `Supervisor.isMistakenBootstrap`.
+    package var isMistakenBootstrap: Bool {
+        get { mistaken.load(ordering: .acquiring) }
+        set { mistaken.store(newValue, ordering: .releasing) }
     }
 
     /// True until the state that a healing member has kept is found to be that of the cluster.

@@ -1,3 +1,4 @@
+import HTTP
 import MemberCore
 import Net
 import Raft
@@ -67,6 +68,7 @@ final class LoopHealth: HealthSource {
         if healing?.isUnderWay == true { return completion("member is healing from damage") }
         guard isServing else { return completion("member does not serve clients yet") }
         if status.hasLostDirectory { return completion("member has lost its data directory") }
+        if status.isMistakenBootstrap { return completion(GRPCStatus.mistakenBootstrap.message) }
         if status.hasDiverged { return completion("member holds other data than the cluster") }
         switch status.health.hungDisk {
         case .wal: completion(HealthProbe.hangingWAL)

@@ -1,5 +1,6 @@
 import Backend
 import Console
+import CPlatform
 import DaemonConfiguration
 import EtcdAPI
 import Gateway
@@ -115,8 +116,10 @@ struct LoopSetup: Sendable {
         context.spoolSpace = spool
         context.log = log
         context.refusal = { [status = links.status] in
-            status.hasLostDirectory ? .directoryLost : status.hasDiverged ? .diverged : nil
+            if status.isMistakenBootstrap { return .mistakenBootstrap }
+            return status.hasLostDirectory ? .directoryLost : status.hasDiverged ? .diverged : nil
         }
+        context.bootClock = { .nanoseconds(platform_boot_ns()) }
         context.audit = telemetry.audit
         if let tracer = telemetry.tracer { context.trace = { tracer.trace($0) } }
         let cache = DatabaseCache(
@@ -165,12 +168,13 @@ struct LoopSetup: Sendable {
         _ loop: EventLoop, _ services: LoopServices, _ listeners: LoopListeners, _ health: LoopHealth
     ) {
         health.isServing = true
+        services.followRefusal()
         do throws(NetError) {
             let access = AccessControl(
                 hosts: configuration.web.allowedHosts, origins: configuration.web.allowedOrigins)
             let gateway = makeGateway(loop, services, http)
             let profiles = configuration.web.profilingEnabled ? ProfilePages(loop) : nil
-            let pages = withConsole(endpoints(.client(access), health, gateway, profiles), loop)
+            let pages = forBrowsers(endpoints(.client(access), health, gateway, profiles), loop)
             // --listen-client-http-urls takes plain HTTP away from the client port.
             let client = Acceptors(loop, security.client?.identity, "client", telemetry.logger)
             let web = Acceptors(loop, security.web?.identity, "client", telemetry.logger)
@@ -205,9 +209,9 @@ struct LoopSetup: Sendable {
             usesCertificates: { [auth = store.auth] in knowsCertificates && auth.isEnabled })
     }
 
-    /// --enable-ui
-    private func withConsole(_ pages: WebEndpoints, _ loop: EventLoop) -> any WebApplication {
-        guard configuration.web.consoleEnabled else { return pages }
+    /// Puts the rules for browsers before the pages, with the console if there is --enable-ui.
+    private func forBrowsers(_ pages: WebEndpoints, _ loop: EventLoop) -> any WebApplication {
+        guard configuration.web.consoleEnabled else { return OriginGuard(before: pages, configuration) }
         return MemberConsole(before: pages, configuration, auth: store.auth, loop: loop)
     }
 

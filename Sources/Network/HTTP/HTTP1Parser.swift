@@ -61,10 +61,12 @@ struct HTTP1Parser {
     private var lines: [Range<Int>] = []
     private var body: [UInt8] = []
     private var isBodyStreamed = false
+    /// The limit of the present body.
+    private var collectedBytesMax: Int
 
     init(_ limits: HTTPLimits) {
         headerBytesMax = limits.webHeaderBytesMax
-        bodyBytesMax = limits.webBodyBytesMax
+        (bodyBytesMax, collectedBytesMax) = (limits.webBodyBytesMax, limits.webBodyBytesMax)
     }
 
     /// Nothing of a next request is here.
@@ -91,6 +93,9 @@ struct HTTP1Parser {
         }
         isBodyStreamed = true
     }
+
+    /// Lowers the limit for the body; between `head` and the next step.
+    mutating func limitBody(to size: Int) { collectedBytesMax = min(size, bodyBytesMax) }
 
     /// What has come behind the last request, for whoever goes on with the connection.
     mutating func takeRest() -> [UInt8] {
@@ -121,7 +126,7 @@ struct HTTP1Parser {
         case .chunkSize(let head):
             guard let line = try nextLine() else { return .needsMore }
             let size = try chunkSize(line)
-            if !isBodyStreamed, body.count + size > bodyBytesMax { throw .bodyTooLarge }
+            if !isBodyStreamed, body.count + size > collectedBytesMax { throw .bodyTooLarge }
             state = size == 0 ? .trailers(head, bytes: 0) : .chunk(head, remaining: size)
         case .chunk(let head, remaining: 0): state = .chunkEnd(head)
         case .chunk(let head, let remaining):
@@ -212,7 +217,7 @@ struct HTTP1Parser {
         switch framing.body {
         case .none: return finish(head)
         case .length(let length):
-            if !isBodyStreamed, length > bodyBytesMax { throw .bodyTooLarge }
+            if !isBodyStreamed, length > collectedBytesMax { throw .bodyTooLarge }
             state = .fixedBody(head, remaining: length)
         case .chunked: state = .chunkSize(head)
         }

@@ -141,7 +141,10 @@ final class HTTP1Session: WebCarrier {
 
     private func announceBody(_ head: HTTP1Head) {
         form = HTTP1AnswerForm(head)
-        guard let receiver = application.bodyReceiver(request(head, []), WebResponder(self)) else { return }
+        let request = request(head, [])
+        guard let receiver = application.bodyReceiver(request, WebResponder(self)) else {
+            return parser.limitBody(to: application.bodyBytesMax(request))
+        }
         guard isReading else { return }  // the application has answered already, so the body is not read
         parser.streamBody()
         state = .receiving(receiver)

@@ -9,10 +9,14 @@ package protocol WebApplication: AnyObject {
     /// object that receives the body piece by piece, without a size limit. If it returns nil, which is the
     /// default, the body is collected and `handle` is called.
     func bodyReceiver(_ head: WebRequest, _ responder: WebResponder) -> (any WebBodyReceiver)?
+    /// The size to which a collected body of HTTP/1.1 is limited, where the page needs less than
+    /// `HTTPLimits.webBodyBytesMax`. A larger one gets 413 before it is read.
+    func bodyBytesMax(_ head: WebRequest) -> Int
 }
 
 extension WebApplication {
     package func bodyReceiver(_ head: WebRequest, _ responder: WebResponder) -> (any WebBodyReceiver)? { nil }
+    package func bodyBytesMax(_ head: WebRequest) -> Int { .max }
 }
 
 /// Receives the body of one request piece by piece. The request may be answered at any time. If the answer is

@@ -123,6 +123,8 @@ extension GRPCStatus {
         "a member of etcd takes this learner for a voter since its update; remove it and add it again")
     package static let directoryLost = etcd(
         .unavailable, "member has lost its data directory; save a snapshot before it stops")
+    package static let mistakenBootstrap = etcd(
+        .unavailable, "member has bootstrapped a new cluster at the address of another; see its log")
     package static let diverged = etcd(
         .unavailable, "member holds other data than the cluster; ask another member")
     static func besideEtcd(_ obstacle: String) -> GRPCStatus { etcd(.failedPrecondition, obstacle) }
@@ -166,12 +168,6 @@ extension GRPCStatus {
                 .internal,
                 "grpc: error unmarshalling request: proto: wrong wireType = \(type) for field \(field)")
         }
-    }
-
-    /// The status as Go's gRPC library words an error: a refused watcher's reason.
-    var asGoError: String {
-        let name = "\(code)"
-        return "rpc error: code = \(name.prefix(1).uppercased() + name.dropFirst()) desc = \(message)"
     }
 
     /// An error of Lock and Election as their inner client reports it: the text, the code lost.

@@ -106,7 +106,7 @@ package final class LoopServices: GRPCApplication {
     // Calls.
 
     var isHealing: Bool { context.isHealing?() == true }
-    package var takesNewClients: Bool { !isHealing }
+    package var takesNewClients: Bool { !isHealing && refusal != .mistakenBootstrap }
 
     package func opened(_ call: GRPCCall) {
         guard let method = call.route.flatMap(Method.init(rawValue:)) else {
@@ -125,6 +125,10 @@ package final class LoopServices: GRPCApplication {
         if isStopping { return responder.finish(call, method, .serverStopped) }
         if isHealing, !(call.isInner && method.mayBeSentOn) {
             return responder.finish(call, method, call.movesOn ? .sentOn : .healing)
+        }
+        // Even its list of members would lead a client astray.
+        if let refusal, refusal == .mistakenBootstrap {
+            return responder.finish(call, method, call.movesOn ? .sentOn : refusal)
         }
         // The operator needs these calls to save its data and to replace it.
         if let refusal, method.service != .cluster, method.service != .maintenance, method != .authenticate {
@@ -336,7 +340,7 @@ package final class LoopServices: GRPCApplication {
     // Stopping.
 
     /// Ends the streams of a member that has stopped serving, so that their clients go to another one.
-    func followRefusal() {
+    package func followRefusal() {
         refusal = context.refusal()
         guard let refusal else { return }
         watches.endAll(refusal)

@@ -63,6 +63,8 @@ package struct MemberMetrics: Sendable {
     /// Label: the file of a certificate. Days until it expires.
     package let certificateDays: Labelled<Gauge>
     package let certificateSeconds: Labelled<Gauge>
+    package let openPeerPort: Labelled<Gauge>
+    package let failedLogins: Counter
     package let quotaBytes: Gauge
     package let authRevision: ComputedGauge
     package let learnerPromoteSuccesses: Counter
@@ -73,6 +75,9 @@ package struct MemberMetrics: Sendable {
         isDiskStalled = r.gauge("etcd_disk_wal_stalled", "1 while a write of the WAL does not return.")
         sendsClientsOn = r.gauges(
             "etcd_server_sends_clients_on", "1 while this member sends its clients to the others.", "reason")
+        openPeerPort = r.gauges(
+            "etcd_server_peer_port_open", "1 while an application can pass for a member.", "reason")
+        failedLogins = r.counter("etcd_server_failed_logins_total", "Logins with a wrong name or password.")
         certificateDays = r.gauges(
             "etcd_server_certificate_expiry_days", "Days until the certificates in a file expire.", "file")
         certificateSeconds = r.gauges(

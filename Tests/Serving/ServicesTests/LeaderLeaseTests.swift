@@ -48,6 +48,15 @@ import Testing
         #expect(try ttls(member, stream) == [10, 10, 10, 10, 10])
     }
 
+    @Test func `a suspension of the machine ends that half, and no lease of a client`() throws {
+        let member = try leader()
+        let stream = member.open(.leaseKeepAlive)
+        try member.send(stream, renewal(7))
+        member.suspension.value.withLock { $0 = .seconds(60) }
+        try member.send(stream, renewal(7))
+        #expect(try ttls(member, stream) == [10, 10] && member.askedReads == 2)
+    }
+
     @Test func `that half counts from the round, and not from the tick before it`() throws {
         let member = try leader()
         let stream = member.open(.leaseKeepAlive)

@@ -88,6 +88,8 @@ void platform_close(int descriptor);
 void platform_remove_file(const char *path);
 
 int64_t platform_monotonic_ns(void);
+/// The same, but it goes on while the machine is suspended.
+int64_t platform_boot_ns(void);
 /// The soft limit of open descriptors, after raising it to the hard limit. As in etcd, there is none if a
 /// sandbox does not tell it.
 int64_t platform_descriptor_limit(void);

@@ -8,6 +8,8 @@ package enum Advice: Equatable, Sendable {
     case regainMajority
     /// The machines serve more than one cluster or history.
     case keepOneCluster
+    /// The member is a `MistakenBootstrap`.
+    case giveUpBootstrap
     /// The cluster has no member for this machine.
     case add
     /// The member must not go on under its id.
@@ -34,6 +36,10 @@ package enum Advice: Equatable, Sendable {
         case .keepOneCluster:
             "check the peer URLs. If they are right, choose the cluster that stays. Stop the members of the "
                 + "other, move their --data-dir away, and add them to it (docs/operating/troubleshooting.md)"
+        case .giveUpBootstrap:
+            "stop this member, move its --data-dir away, and start it with the other cluster's "
+                + "--initial-cluster and --initial-cluster-state=auto. If the new cluster is meant, remove this "
+                + "address from the other one, and restart this member (docs/operating/troubleshooting.md)"
         case .add: "add it, by --members-file or `etcdctl member add`"
         case .replace: "replace it (docs/operating/members.md)"
         case .replaceMoved(let id):

@@ -29,7 +29,7 @@ struct Housekeeping {
     private let settings: Supervisor.Settings
     private var steering = VersionSteering()
     private var underWay: OwnRequest?
-    private var isPublished = false
+    private(set) var isPublished = false
     /// Nil once authentication has been seen to be on, or if it is not wanted.
     private var authenticationDue: Instant?
     private var awaitsPromotion: Bool
@@ -43,9 +43,12 @@ struct Housekeeping {
         awaitsPromotion = settings.waitsForPromotion
     }
 
-    /// Must not be called before the member's state has passed its checks.
-    mutating func step(_ state: MemberState, at now: Instant, into actions: inout [Supervisor.Action]) {
-        if isPublished, !isReady {
+    /// Must not be called before the member's state has passed its checks. `mayBeReady` is false while
+    /// the first clients have to wait for another reason.
+    mutating func step(
+        _ state: MemberState, mayBeReady: Bool, at now: Instant, into actions: inout [Supervisor.Action]
+    ) {
+        if isPublished, !isReady, mayBeReady {
             if state.isAuthEnabled { authenticationDue = nil }
             if state.membership.localRole != .comingVoter { awaitsPromotion = false }
             isReady = authenticationDue == nil && !awaitsPromotion

@@ -24,6 +24,10 @@ extension Supervisor {
         /// --shutdown-quorum-timeout.
         package var stopTimeout = Duration.zero
         package var leaderPriority: UInt = 0
+        /// Whether this start has made a new cluster.
+        package var isBootstrapped = false
+        /// Whether other machines can reach the peer port.
+        package var hasPeerPortOnNetwork = false
         package var isHealing = false
         /// Whether the member heals with a state from before, which could be the wrong one.
         package var hasKeptState = false

@@ -31,6 +31,7 @@ package struct Supervisor {
     /// Nil until a stop is requested.
     private var departure: Departure?
     private var diagnosis: Diagnosis
+    private var bootstrap: MistakenBootstrap
 
     private struct Round {
         let purpose: Purpose
@@ -64,6 +65,7 @@ package struct Supervisor {
         checks = CorruptionChecks(settings, logger: logger)
         preference = LeaderPreference(settings, logger: logger, at: now)
         diagnosis = Diagnosis(settings, at: now)
+        bootstrap = MistakenBootstrap(settings, at: now)
     }
 
     /// For each need that is open, the peers that it depends on.
@@ -71,13 +73,17 @@ package struct Supervisor {
         var waits = diagnosis.waits
         waits[.members] = reconfiguration.awaited
         waits[.quorum] = departure?.awaited
+        if isMistakenBootstrap {
+            waits[.oneCluster] = MistakenBootstrap.text + (waits[.oneCluster].map { ": " + $0 } ?? "")
+        }
         return waits
     }
 
     /// What an operator can do about those `waits` that may not end by themselves.
     package var advice: [Need: Advice] {
         let all: [Need: Advice?] = [
-            .leader: .regainMajority, .oneCluster: .keepOneCluster, .members: reconfiguration.advice,
+            .leader: .regainMajority, .members: reconfiguration.advice,
+            .oneCluster: isMistakenBootstrap ? .giveUpBootstrap : .keepOneCluster,
         ]
         return all.compactMapValues(\.self).filter { waits[$0.key] != nil }
     }
@@ -88,6 +94,8 @@ package struct Supervisor {
     package var toReplace: [MemberID: ReplacementReason] { checks.divergence.toReplace }
     /// Whether this member is one of them, and must serve no data.
     package var hasDiverged: Bool { checks.divergence.hasDiverged }
+    /// Whether this member has bootstrapped in the place of another cluster's member, and must serve nobody.
+    package var isMistakenBootstrap: Bool { bootstrap.isFound }
 
     /// The time until the next tick. It is short while clients wait for the start, and for a compactor with a
     /// short retention.
@@ -140,7 +148,9 @@ package struct Supervisor {
             checks.take(response, to: question, state, at: now, into: &actions)
         case .defragmented(let succeeded): reclaiming?.defragmented(succeeded: succeeded, at: now)
         }
-        if checks.allowsServing { housekeeping.step(state, at: now, into: &actions) }
+        guard checks.allowsServing else { return }
+        let mayBeReady = housekeeping.isPublished && bootstrap.review(reports, state, at: now)
+        housekeeping.step(state, mayBeReady: mayBeReady, at: now, into: &actions)
     }
 
     private func needsVersions(_ state: MemberState) -> Bool {

@@ -13,6 +13,12 @@ extension StartCheck {
         if security.uses.isEmpty { certificates.add(.fact, "none are given") }
         for use in security.uses { checkEnds(use) }
         if let client = security.client { checkForClients(client) }
+        if let flaw = security.peerPortFlaw {
+            certificates.add(
+                .warning,
+                "\(flaw), so an application can act as a member. Give the members an authority of their "
+                    + "own, or set --peer-cert-allowed-cn (docs/SECURITY.md)")
+        }
         guard let calling = security.calling else { return nil }
         let caller = calling.identity.current
         // Each member may have an authority of its own, and trust only those of the others.

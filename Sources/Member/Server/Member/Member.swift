@@ -126,7 +126,8 @@ final class Member: Sendable {
     ) throws {
         let founders = booted.founders.map { PeerAddress(id: $0.id, urls: $0.peerURLs) }
         try startPeers(
-            supervision(healing, published), founders: founders, forcedOut: booted.forcedOut, budget: budget)
+            supervision(booted.start, healing, published), founders: founders, forcedOut: booted.forcedOut,
+            budget: budget)
         let settings = settings(lastSnapshot: booted.lastSnapshot)
         let replica = try Replica(settings.replica, start: booted.start)
         let state = booted.state
@@ -225,15 +226,16 @@ final class Member: Sendable {
         }
     }
 
-    private func supervision(_ healing: Healing?, _ published: @escaping @Sendable () -> Void)
-        -> SupervisorDriver.Start
-    {
+    private func supervision(
+        _ start: Node.Start, _ healing: Healing?, _ published: @escaping @Sendable () -> Void
+    ) -> SupervisorDriver.Start {
+        let isBootstrapped = if case .bootstrap = start { true } else { false }
         let keptState = healing?.hasKeptState == true ? healing : nil
         links.status.isStateUnproved = keptState != nil
         if configuration.mayHeal { healing?.isCovered.set { [self] in isCovered } }
         return SupervisorDriver.Start(
-            disk: diskFacts, progress: progress, proof: proof, rootPassword: rootPassword,
-            keptState: keptState
+            disk: diskFacts, progress: progress, isBootstrapped: isBootstrapped, proof: proof,
+            rootPassword: rootPassword, keptState: keptState
         ) { [threads, telemetry] in
             do { try threads.start("ready", published) } catch { telemetry.fatal("\(error)") }
         }

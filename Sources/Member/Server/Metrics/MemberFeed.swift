@@ -171,6 +171,7 @@ final class MemberFeed: Sendable {
         metrics.proposals.failed.raise(to: totals.proposalsFailed)
         metrics.proposals.slowReadIndexes.raise(to: totals.slowReadIndexes)
         metrics.proposals.failedReadIndexes.raise(to: totals.failedReadIndexes)
+        metrics.member.failedLogins.raise(to: totals.failedLogins)
         metrics.keyspace.ranges.raise(to: totals.ranges + telemetry.applied.ranges.value)
         metrics.keyspace.txns.raise(to: totals.readTxns + telemetry.applied.txns.value)
         metrics.lease.expired.raise(to: totals.leasesExpired)

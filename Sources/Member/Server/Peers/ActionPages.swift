@@ -27,8 +27,6 @@ final class ActionPages: WebApplication {
     private let known: PeerPages
     private var hashes: [UInt64: (revision: Int64, answer: (HashAnswer) -> Void)] = [:]
 
-    private static let bodyBytesMax = 64 * 1024
-
     init(store: MemberStore, engine: any Engine, queries: LeaderQueryHandler) {
         membership = store.membership
         keyspace = store.keyspace
@@ -87,9 +85,6 @@ final class ActionPages: WebApplication {
         if let answer = vouchers?.answer(request) { return responder.respond(answer) }
         guard request.method == "POST" else {
             return responder.respond(.text(405, "Method Not Allowed", headers: allow))
-        }
-        guard request.body.count <= Self.bodyBytesMax else {
-            return responder.respond(.text(413, "request body too large"))
         }
         let token = request.header("Authorization").map { AuthStore.token(ofAuthorization: Array($0.utf8)) }
         guard let wanted = LeaderWire.request(path: request.path, body: request.body, token: token) else {

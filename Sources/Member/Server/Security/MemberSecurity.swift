@@ -1,6 +1,7 @@
 import DaemonConfiguration
 import Logging
 import MemberCore
+import Net
 import TLS
 
 /// The certificates of a member for each of their uses. They are read once, for all event loops and
@@ -15,6 +16,7 @@ struct MemberSecurity: Sendable {
     /// Shown to members to which this one connects.
     private(set) var calling: Use?
     private var selfMade: [SelfMade] = []
+    private var (hasPeersOnNetwork, takesPlainPeers) = (false, false)
 
     /// An identity, and the flags that name its files.
     struct Use: Sendable {
@@ -41,6 +43,9 @@ struct MemberSecurity: Sendable {
         _ configuration: ServerConfiguration, _ logger: Logger, selfSigned: SelfSignedFiles = .make
     ) throws(BootError) {
         let (listeners, security) = (configuration.listeners, configuration.security)
+        // A sole member that keeps its default peer URL has nobody to keep out but its own machine.
+        let peerURLs = listeners.peerURLs.filter { $0.scheme.isSecure || !$0.isLocal }
+        (hasPeersOnNetwork, takesPlainPeers) = (!peerURLs.isEmpty, peerURLs.contains { !$0.scheme.isSecure })
         let fixtures = configuration.member.dataDirectory + "/fixtures"
         let clients = Side(
             prefix: "", flags: security.client, security: security, directory: fixtures + "/client",
@@ -82,6 +87,18 @@ struct MemberSecurity: Sendable {
 
     /// All uses without duplicates.
     var uses: [Use] { [client, web, peer, calling].compactMap(\.self) }
+
+    /// How an application can pass for a member although the client port asks for certificates, or nil.
+    /// Whoever passes the peer port has all rights.
+    var peerPortFlaw: String? {
+        guard let clients = (client ?? web)?.identity.current, clients.verifiesPeer, hasPeersOnNetwork else {
+            return nil
+        }
+        guard let peers = peer?.identity.current, peers.verifiesPeer, !takesPlainPeers else {
+            return "the peer port asks for no certificate"
+        }
+        return peers.acceptsClients(of: clients) ? "the peer port accepts the certificates of clients" : nil
+    }
 
     /// Replaces self-signed certificates that are about to expire. Returns the error if that fails.
     func renewSelfMade() -> String? {
@@ -206,7 +223,8 @@ private struct Side {
         // them, because anybody who controls its DNS could name others. Source: etcd server/embed/config.go
         // PeerURLsMapAndToken.
         if side == .client, !domain.isEmpty, flags.trustedCAFile.isEmpty { settings.serverName = domain }
-        if side == .server { settings.revocationListFile = flags.revocationListFile.given }
+        // Unlike etcd, a member does not call a revoked peer either, which would get all new entries.
+        settings.revocationListFile = flags.revocationListFile.given
         settings.cipherSuites = security.cipherSuites
         settings.oldest = security.tlsMinVersion == .tls13 ? .tls13 : .tls12
         settings.newest = security.tlsMaxVersion == .tls12 ? .tls12 : nil
@@ -216,6 +234,13 @@ private struct Side {
         } catch {
             throw BootError.configuration(names.describe(error))
         }
+    }
+}
+
+extension ListenURL {
+    /// Whether only this machine can reach it.
+    var isLocal: Bool {
+        scheme.isSocketFile || host == "localhost" || SocketAddress(literal: host)?.isLoopback == true
     }
 }
 

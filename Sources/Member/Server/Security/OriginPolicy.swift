@@ -2,11 +2,11 @@ import DaemonConfiguration
 import HTTP
 import Net
 
-/// Decides which pages in a browser may send requests to a member that has the console.
+/// Decides which pages in a browser may send requests to the client port.
 ///
-/// A browser that can open the console lends its network and its client certificate to every page that it
-/// has open. CORS only keeps such a page from reading an answer, so its requests are refused here. Browsers
-/// send `Origin` with every POST and every WebSocket; requests without it are those of other programs.
+/// A browser lends its network and its client certificate to every page that it has open. CORS only keeps
+/// such a page from reading an answer, so its requests are refused here. Browsers send `Origin` with every
+/// POST and every WebSocket; requests without it are those of other programs.
 struct OriginPolicy {
     /// The console sends it with every request. A browser lets a page of another origin send it only after a
     /// preflight request, which has no such header and is refused.
@@ -31,7 +31,9 @@ struct OriginPolicy {
 
     /// The answer to a request from a page of another origin, or nil.
     func refusal(ofOrigin request: WebRequest) -> WebResponse? {
-        guard let origin = request.header("Origin"), !isNamed(origin) else { return nil }
+        guard let origin = request.header("Origin"), !isNamed(origin), request.mayBeOfBrowser else {
+            return nil
+        }
         let host = request.header("Host") ?? ""
         if origin == "http://\(host)" || origin == "https://\(host)" { return refusal(ofHost: request) }
         let isProxied = request.header(Self.mark) != nil
@@ -39,7 +41,7 @@ struct OriginPolicy {
         let reason =
             isProxied
             ? "The console does not know the name of this proxy, and refuses it against DNS rebinding."
-            : "With --enable-ui pages of other origins may not send requests."
+            : "Pages of other origins may not send requests."
         let hasPort = origin.split(separator: ":").last?.allSatisfy(\.isNumber) ?? false
         let port = hasPort ? "" : origin.hasPrefix("https:") ? ":443" : ":80"
         return .error(403, "\(reason)\nStart etcd with --cors=\(origin)\(port) to allow this one.")
@@ -51,13 +53,13 @@ struct OriginPolicy {
     }
 
     /// The answer to a request for a name that a stranger may have pointed at this member, or nil. With such
-    /// a name the stranger's page would have the origin of the console (DNS rebinding).
+    /// a name the stranger's page would have the origin of the member (DNS rebinding).
     func refusal(ofHost request: WebRequest) -> WebResponse? {
         let host = AccessControl.hostName(request.header("Host") ?? "").lowercased()
         if whitelist?.contains(host) ?? (isAlwaysTLS || isOwn(host)) { return nil }
         return .error(
             421,
-            "The console does not know this host name, and refuses it to protect against DNS rebinding.\n"
+            "The member does not know this host name, and refuses it to protect against DNS rebinding.\n"
                 + "Use the address of the member, or start etcd with \(host) in --host-whitelist.")
     }
 
@@ -71,4 +73,31 @@ struct OriginPolicy {
     private func isNamed(_ origin: String) -> Bool { origins.contains(origin) || origins.contains("*") }
 
     private func isOwn(_ host: String) -> Bool { hosts.contains(host) || SocketAddress(literal: host) != nil }
+}
+
+extension WebRequest {
+    /// Many libraries send an `Origin` with a WebSocket too. A browser adds headers that a page cannot change.
+    fileprivate var mayBeOfBrowser: Bool {
+        header("Sec-WebSocket-Key") == nil || header("User-Agent")?.hasPrefix("Mozilla/") == true
+            || header("Accept-Language") != nil
+    }
+}
+
+/// Keeps the pages of other origins from the endpoints behind it.
+final class OriginGuard: WebApplication {
+    private let others: any WebApplication
+    private let origins: OriginPolicy
+
+    init(before others: any WebApplication, _ configuration: ServerConfiguration) {
+        (self.others, origins) = (others, OriginPolicy(configuration))
+    }
+
+    func handle(_ request: WebRequest, _ responder: WebResponder) {
+        if let refusal = origins.refusal(ofOrigin: request) { return responder.respond(refusal) }
+        others.handle(request, responder)
+    }
+
+    func bodyReceiver(_ head: WebRequest, _ responder: WebResponder) -> (any WebBodyReceiver)? {
+        origins.refusal(ofOrigin: head) == nil ? others.bodyReceiver(head, responder) : nil
+    }
 }

@@ -17,6 +17,7 @@ struct Renewal {
     private let logger: Logger
     private let daysLeft: Labelled<Gauge>
     private let secondsLeft: Labelled<Gauge>
+    private let openPeerPort: Labelled<Gauge>
     /// The errors that were logged since the last successful renewal.
     private var refused: Set<String> = []
     /// For each file the number of remaining days in the last warning.
@@ -55,6 +56,7 @@ struct Renewal {
         self.logger = logger
         daysLeft = metrics.member.certificateDays
         secondsLeft = metrics.member.certificateSeconds
+        openPeerPort = metrics.member.openPeerPort
     }
 
     /// Whether there is anything to renew.
@@ -62,6 +64,7 @@ struct Renewal {
 
     /// Runs until the stop signal.
     mutating func run() {
+        tellOfPeerPort()
         while !stop.isSent {
             look()
             stop.bell.wait(timeout: Self.interval)
@@ -81,6 +84,7 @@ struct Renewal {
         if isRenewed {
             refused = []
             logger.info("certificates were renewed")
+            tellOfPeerPort()
         }
         if let problem = tokens?.renew(logger) { refusals.insert(problem) }
         for problem in refusals.sorted() where refused.insert(problem).inserted {
@@ -90,6 +94,11 @@ struct Renewal {
         }
         tellEnds()
         warnOfShortKeys()
+    }
+
+    private func tellOfPeerPort() {
+        openPeerPort.removeAll()
+        if let flaw = security.peerPortFlaw { openPeerPort.with(flaw).set(1) }
     }
 
     private mutating func warnOfShortKeys() {

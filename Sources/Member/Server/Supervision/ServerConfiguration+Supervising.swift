@@ -9,6 +9,7 @@ extension Supervisor.Settings {
             name: configuration.member.name, electionTimeout: configuration.consensus.electionTimeout,
             seed: .random(in: .min ... .max))
         clientURLs = configuration.cluster.advertiseClientURLs.map(\.description)
+        hasPeerPortOnNetwork = configuration.listeners.peerURLs.contains { !$0.isLocal }
         keepUpTime += configuration.latencyAllowance
         compaction =
             switch configuration.compaction.automatic {

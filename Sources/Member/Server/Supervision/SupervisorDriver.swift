@@ -23,6 +23,7 @@ final class SupervisorDriver {
     struct Start: Sendable {
         let disk: DiskFacts
         let progress: HealingProgress
+        let isBootstrapped: Bool
         let proof: BootstrapProof?
         let rootPassword: RootPassword?
         /// Set if the member heals with a state from before, which it may have to discard.
@@ -64,7 +65,9 @@ final class SupervisorDriver {
             telemetry, start.progress, followsFile: !configuration.cluster.membersFile.isEmpty)
         var settings = Supervisor.Settings(
             configuration, isHealing: start.progress.isUnderWay, hasKeptState: start.keptState != nil)
-        settings.revisionSamples = start.disk.revisionSamples
+        (settings.revisionSamples, settings.isBootstrapped) = (
+            start.disk.revisionSamples, start.isBootstrapped
+        )
         supervisor = Supervisor(settings, logger: telemetry.logger, at: .now())
     }
 
@@ -103,6 +106,7 @@ final class SupervisorDriver {
     func handle(_ input: Supervisor.Input) {
         var actions: [Supervisor.Action] = []
         supervisor.handle(input, state, at: .now(), into: &actions)
+        links.status.isMistakenBootstrap = supervisor.isMistakenBootstrap
         for action in actions { perform(action) }
     }
 

@@ -32,7 +32,7 @@ extension Drill {
             switch advice {
             case .regainMajority: leaders.isEmpty
             case .promote: member === leaders.first
-            case .keepOneCluster: leaders.isEmpty || hasData(member) && isOutsider(member)
+            case .keepOneCluster, .giveUpBootstrap: leaders.isEmpty || hasData(member) && isOutsider(member)
             case .forceOrGiveUp, .addAnew: true
             case .add: !leaders.isEmpty && (mode != .membersFile || !isListed(member))
             case .replace, .replaceMoved, .startAsExisting: !leaders.isEmpty
@@ -75,7 +75,7 @@ extension Drill {
         case .forceOrGiveUp where mode != .new:
             try wipe(member)
             member.launch()
-        case .forceOrGiveUp, .keepOneCluster, .addAnew:
+        case .forceOrGiveUp, .keepOneCluster, .giveUpBootstrap, .addAnew:
             try wipe(member)
             add(member)
         }

@@ -15,6 +15,8 @@ final class RaftPages: WebApplication {
     /// A member whose stream is refused asks again ten times a second.
     private var mismatchLines = LineBudget(lines: 1, per: .seconds(10))
 
+    private static let smallBodyBytesMax = 64 * 1024
+
     init(
         _ context: PeerContext, peers: PeerTable, snapshots: SnapshotReceiver, others: any WebApplication
     ) {
@@ -25,6 +27,8 @@ final class RaftPages: WebApplication {
     }
 
     func handle(_ request: WebRequest, _ responder: WebResponder) {
+        // No member sends that header, and a page in a browser cannot leave it out of a POST.
+        if request.header("Origin") != nil { return responder.respond(text(403, "no page may call a peer")) }
         switch request.path {
         case "/raft": responder.respond(takeMessage(request))
         case "/raft/snapshot": responder.respond(snapshots.refusal(ofEmpty: request))
@@ -42,11 +46,19 @@ final class RaftPages: WebApplication {
 
     func bodyReceiver(_ head: WebRequest, _ responder: WebResponder) -> (any WebBodyReceiver)? {
         switch head.path {
+        case _ where head.header("Origin") != nil: nil
         case "/raft/snapshot": snapshots.receiver(head, responder)
         case "/raft": nil
         case let path where path.hasPrefix("/raft/"): nil
         default: others.bodyReceiver(head, responder)
         }
+    }
+
+    /// Only a message of Raft is large. One of another cluster or release is refused whatever it holds.
+    func bodyBytesMax(_ head: WebRequest) -> Int {
+        let isMessage =
+            head.path == "/raft" && PeerHeaders.refusal(head, method: "POST", context.identity) == nil
+        return isMessage ? .max : Self.smallBodyBytesMax
     }
 
     /// POST /raft. A message for another member gets 412, and not 403 as in etcd. By a 403 a sender that has

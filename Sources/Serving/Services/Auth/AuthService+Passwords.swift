@@ -139,9 +139,17 @@ extension AuthService {
             start(
                 .verify(password: login.password, hash: credentials.hash),
                 for: .authenticate(call, login, credentials))
+        } catch .authNotEnabled {
+            responder.finish(call, .authenticate, GRPCStatus(.authNotEnabled))
         } catch {
-            responder.finish(call, .authenticate, GRPCStatus(error))
+            refuseLogin(call, of: error == .noPasswordUser ? login.name : nil, error)
         }
+    }
+
+    private func refuseLogin(_ call: GRPCCall, of user: [UInt8]?, _ error: StoreError) {
+        responder.counters.failedLogins += 1
+        context.log?.reportFailedLogin(call, user: user)
+        responder.finish(call, .authenticate, GRPCStatus(error))
     }
 
     private func proposeToken(_ call: GRPCCall, _ login: Login, _ credentials: AuthCredentials) {
@@ -194,8 +202,8 @@ extension AuthService {
             proposePassword(call, login, hash: hash)
         case (.authenticate(_, let login, let credentials), .matched(true)):
             proposeToken(call, login, credentials)
-        case (.authenticate, .matched(false)):
-            responder.finish(call, method, GRPCStatus(.authenticationFailed))
+        case (.authenticate(_, let login, _), .matched(false)):
+            refuseLogin(call, of: login.name, .authenticationFailed)
         default: fatalError("\(result) does not answer \(waiter)")
         }
     }

@@ -25,6 +25,7 @@ struct CallCounters {
     var scrape: UInt64 = 0
     var slowReadIndexes: UInt64 = 0
     var failedReadIndexes: UInt64 = 0
+    var failedLogins: UInt64 = 0
     /// Selections made for Range, RangeStream and read-only Txns, and Txns of more than one.
     var ranges: UInt64 = 0
     var readTxns: UInt64 = 0
@@ -162,6 +163,7 @@ package final class CallMetrics: Sendable {
         package var leasesExpired: UInt64 = 0
         package var slowReadIndexes: UInt64 = 0
         package var failedReadIndexes: UInt64 = 0
+        package var failedLogins: UInt64 = 0
         /// etcd_mvcc_range_total and etcd_mvcc_txn_total, the part that does not go through the log.
         package var ranges: UInt64 = 0
         package var readTxns: UInt64 = 0
@@ -210,6 +212,7 @@ package final class CallMetrics: Sendable {
             totals.leasesExpired += loop.leasesExpired
             totals.slowReadIndexes += loop.slowReadIndexes
             totals.failedReadIndexes += loop.failedReadIndexes
+            totals.failedLogins += loop.failedLogins
             totals.ranges += loop.ranges
             totals.readTxns += loop.readTxns
             totals.events += loop.events

@@ -23,7 +23,7 @@ package final class CallLog: Sendable {
     }
 
     enum Kind: Int, CaseIterable {
-        case slowRequest, slowRead, readIndex, revoke, end, failure, failedRead, staleBackup
+        case slowRequest, slowRead, readIndex, revoke, end, failure, failedRead, staleBackup, failedLogin
     }
 
     let thresholds: Thresholds
@@ -68,6 +68,14 @@ package final class CallLog: Sendable {
         write(
             .staleBackup, .warning, "no majority confirms this backup, so it may lack the newest writes",
             ["remote": "\(call.peer)", "revision": .stringConvertible(revision)])
+    }
+
+    /// `user` is nil if there is none of that name, which may be a password that was typed too early.
+    func reportFailedLogin(_ call: GRPCCall, user: [UInt8]?) {
+        write(
+            .failedLogin, .warning, user == nil ? "unknown user" : "invalid password",
+            (user.map { ["user-name": "\(String(decoding: $0.prefix(256), as: UTF8.self))"] } ?? [:]).naming(
+                call))
     }
 
     /// An expired lease was not revoked; it is tried again.

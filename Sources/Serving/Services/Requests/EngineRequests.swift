@@ -57,11 +57,11 @@ final class EngineRequests {
     /// Whether this member leads, and has applied everything that is committed, as of a moment within this
     /// call. The time is read first: what follows then holds at that moment, or the lease does not cover it.
     var isCertainToLead: Bool {
-        let now = context.clock()
+        let now = context.leadershipTime
         let status = context.engine.status
         return status.leader == context.member && !status.hasOfferedLeadership
             && status.applied >= status.committed
-            && reads.lease.covers(status.term, at: .nanoseconds(now.nanoseconds))
+            && reads.lease.covers(status.term, at: now)
     }
 
     /// Asks for one read point for all linearizable reads of this pass, and for one for its renewals.
@@ -69,10 +69,10 @@ final class EngineRequests {
         while let subject = reads.gatheredSubject {
             let token = drawID()
             let status = context.engine.status
-            let term = status.leader == context.member ? status.term : nil
             // The leader's lease counts from here. From the last tick, it would often be over already.
+            let leadership = status.leader == context.member ? (status.term, context.leadershipTime) : nil
             reads.launch(
-                subject, token: token, term: term, now: context.clock(),
+                subject, token: token, leadership: leadership, now: context.clock(),
                 timeout: context.limits.requestTimeout)
             context.engine.readIndex(token, of: subject)
         }

@@ -84,12 +84,15 @@ struct ReadRounds {
     /// Half an election timeout, which is several round trips, and at least etcd's 500 ms.
     let retryInterval: Duration
 
+    /// The term that this member leads, and the present time of the clock of its lease.
+    typealias Leadership = (term: Term, time: Duration)
+
     private struct Round {
         var reads: [PendingRead]
         var subject: ReadSubject
-        /// When it was asked for first, and the term that this member led then.
+        /// When it was asked for first.
         var asked: MonotonicTime
-        var term: Term?
+        var leadership: Leadership?
         var deadline: MonotonicTime
         var retryAt: MonotonicTime
     }
@@ -122,14 +125,13 @@ struct ReadRounds {
         if read.subject == .leases { gatheredRenewals.append(read) } else { gathered.append(read) }
     }
 
-    /// Makes a round of the gathered reads of a subject, under `token`. `term`: the one this member leads, if
-    /// it does.
+    /// Makes a round of the gathered reads of a subject, under `token`.
     mutating func launch(
-        _ subject: ReadSubject, token: UInt64, term: Term?, now: MonotonicTime, timeout: Duration
+        _ subject: ReadSubject, token: UInt64, leadership: Leadership?, now: MonotonicTime, timeout: Duration
     ) {
         rounds[token] = Round(
-            reads: subject == .leases ? gatheredRenewals : gathered, subject: subject, asked: now, term: term,
-            deadline: now + timeout, retryAt: now + retryInterval)
+            reads: subject == .leases ? gatheredRenewals : gathered, subject: subject, asked: now,
+            leadership: leadership, deadline: now + timeout, retryAt: now + retryInterval)
         if subject == .leases {
             gatheredRenewals.removeAll()
         } else {
@@ -141,7 +143,7 @@ struct ReadRounds {
     /// The reads of an answered round; empty for a token that was answered before, or given up.
     mutating func answered(_ token: UInt64) -> [PendingRead] {
         guard let round = rounds.removeValue(forKey: token) else { return [] }
-        if let term = round.term { lease.confirm(term, asked: .nanoseconds(round.asked.nanoseconds)) }
+        if let (term, time) = round.leadership { lease.confirm(term, asked: time) }
         return round.reads
     }
 

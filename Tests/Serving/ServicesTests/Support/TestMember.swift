@@ -40,6 +40,8 @@ final class TestMember: SessionHost {
     var isStalled = false
     /// How long an apply takes, and how long a call is worked on each time it looks at the clock.
     var applyTime = Duration.zero
+    /// For so long the machine has been suspended.
+    let suspension = Mutex<Duration>.Box(.zero)
     private let workTime = Mutex<Duration>.Box(.zero)
     /// The stages of the calls that have ended.
     private let ended = Mutex<[[CallStage]]>.Box([])
@@ -79,6 +81,9 @@ final class TestMember: SessionHost {
                     return time
                 }
             })
+        context.bootClock = { [suspension] in
+            clock.value.withLock { .nanoseconds($0.nanoseconds) } + suspension.value.withLock { $0 }
+        }
         context.spoolSpace = spool
         context.proposed = { [portion] _ in
             portion.value.withLock { $0 }.map { (.seconds(1), $0) } ?? (.zero, 0)
