@@ -134,6 +134,7 @@ subject(
             name: "EtcdAPI", dependencies: ["Wire", protobuf], exclude: ["Protos", "README.md"],
             swiftSettings: common),
         module("FileOwner", []),
+        module("Time", []),
         module("GoFlags", ["Wire"]),
         module("Terminal", ["GoFlags", "Wire", "CPlatform", arguments]),
         module("Telemetry", ["FileOwner", "Wire", "CPlatform", "CZlib", logging]),
@@ -150,7 +151,7 @@ subject(
     "Consensus",
     [
         module("Raft", []),
-        module("Replication", ["Raft"]),
+        module("Replication", ["Raft", "Time"]),
         tests("RaftTests", ["Raft"], resources: [.copy("Scripts")]),
         tests("ReplicationTests", ["Replication", "Raft"]),
     ])
@@ -160,7 +161,7 @@ subject(
     [
         module("HPACK", []),
         module("Scheduling", [deque]),
-        module("Net", ["CPlatform", heap]),
+        module("Net", ["Time", "CPlatform", heap]),
         module("TLS", ["FileOwner", "Net", "COpenSSL", "CPlatform"]),
         module("HTTP", ["HPACK", "CZlib", "Net", "Wire", "CPlatform", "Scheduling", deque]),
         tests("HPACKTests", ["HPACK", "CNgHTTP2"]),
@@ -184,7 +185,8 @@ subject(
                 "COpenSSLStart",
             ]),
         module(
-            "Store", ["MVCC", "Backend", "EtcdAPI", "Wire", "Raft", "COpenSSL", "CCrypt", protobuf, heap]),
+            "Store",
+            ["MVCC", "Backend", "EtcdAPI", "Wire", "Raft", "Time", "COpenSSL", "CCrypt", protobuf, heap]),
         tests("PacingTests", ["Pacing"]),
         tests("BackendTests", ["Backend", "CLMDB", "Pacing"]),
         tests("BoltTests", ["Bolt"], resources: [.copy("Fixtures")]),
@@ -278,7 +280,7 @@ subject(
             "MemberCore",
             [
                 "Pacing", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "Wire",
-                "Telemetry", logging,
+                "Telemetry", "Time", logging,
             ]),
         module(
             "Server",

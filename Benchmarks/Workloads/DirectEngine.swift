@@ -32,7 +32,7 @@ final class DirectEngine: Engine {
         propose(id, data)
     }
 
-    func proposeConfigurationChange(_ id: UInt64, _ change: MembershipProposal) { refuse() }
+    func proposeConfigurationChange(_ id: UInt64, _ change: MembershipChange) { refuse() }
     func perform(_ id: UInt64, _ operation: MaintenanceOperation) { refuse() }
     func askLeader(_ id: UInt64, _ request: LeaderQuery) { refuse() }
     func work(_ id: UInt64, _ work: SlowWork, in lane: Lane) { refuse() }

@@ -1,6 +1,7 @@
 import Raft
 import Replication
 import Store
+@_exported import Time
 
 /// What arrives at the replica thread.
 package enum ReplicaInput: Sendable {
@@ -33,7 +34,7 @@ package enum ReplicaInput: Sendable {
 /// What arrives at the apply thread, in the order the replica decided it.
 package enum ApplyInput: Sendable {
     /// Entries that this member has learned at that time to be committed.
-    case committed([Entry], at: Instant)
+    case committed([Entry], at: MonotonicTime)
     /// The state has to be replaced by the snapshot file of this position, which the log has recorded.
     case restore(SnapshotMetadata)
     /// Readers that may go on when their index is applied.

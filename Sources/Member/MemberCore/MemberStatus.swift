@@ -1,4 +1,5 @@
 import Raft
+import Replication
 import Store
 import Synchronization
 
@@ -7,25 +8,12 @@ import Synchronization
 /// The replica thread writes the status of Raft, before it sends a message that depends on it. The apply
 /// thread writes the applied index.
 package final class MemberStatus: Sendable {
-    /// The part of Raft's status that others may read.
-    package struct Standing: Sendable {
-        package fileprivate(set) var leader: MemberID?
-        package fileprivate(set) var term = Term(0)
-        package fileprivate(set) var committed = LogIndex(0)
-        /// When this member first heard of this leader; nil while it knows none.
-        package fileprivate(set) var leaderSince: Instant?
-        package fileprivate(set) var hasOfferedLeadership = false
-        package fileprivate(set) var healing: HealingStage?
-        package fileprivate(set) var health = Health()
-        /// How often a leader has asked this member to take over.
-        fileprivate(set) var handoverCount = 0
-    }
-
     /// The driver requests a stop that waits for the quorum, and the supervisor grants it.
     package enum StopStage: Sendable { case running, requested, granted }
 
     private struct State {
-        var standing = Standing()
+        var standing = EngineStatus()
+        var faults: Set<Health.Fault> = []
         var stalemate = Stalemate()
         /// True while this member is the only one, and leads.
         var isSoleLeader = false
@@ -49,11 +37,8 @@ package final class MemberStatus: Sendable {
     private let readIndexLacking = Atomic(false)
     private let defragmenting = Atomic(false)
     private let lastSurvey = Mutex<VolumeSurvey?>(nil)
-    private let lostDirectory = Atomic(false)
     /// The value of `allowsLocalReads`, written under the lock of `state`. Every request reads it.
     private let readsLocally = Atomic(false)
-    private let diverged = Atomic(false)
-    private let mistaken = Atomic(false)
     private let unproved = Atomic(false)
     private let stopStage = Mutex(StopStage.running)
 
@@ -65,16 +50,13 @@ package final class MemberStatus: Sendable {
 
     package init(loopCount: Int = 1) { loops = (0..<loopCount).map { _ in Activity() } }
 
-    /// Whether this member has found that its state is not that of the cluster. It then serves no data.
-    package var hasDiverged: Bool {
-        get { diverged.load(ordering: .relaxed) }
-        set { diverged.store(newValue, ordering: .relaxed) }
-    }
-
-    /// See `Supervisor.isMistakenBootstrap`.
-    package var isMistakenBootstrap: Bool {
-        get { mistaken.load(ordering: .acquiring) }
-        set { mistaken.store(newValue, ordering: .releasing) }
+    /// Any thread may say whether the member has this fault. Returns whether that has changed.
+    @discardableResult
+    package func set(_ fault: Health.Fault, _ isPresent: Bool) -> Bool {
+        state.withLock { state in
+            defer { state.standing.health.fault = state.faults.min() }
+            return isPresent ? state.faults.insert(fault).inserted : state.faults.remove(fault) != nil
+        }
     }
 
     /// True until the state that a healing member has kept is found to be that of the cluster.
@@ -96,18 +78,16 @@ package final class MemberStatus: Sendable {
 
     func countHandover() { state.withLock { $0.standing.handoverCount += 1 } }
 
-    package var standing: Standing { state.withLock { $0.standing } }
+    package var standing: EngineStatus {
+        var standing = state.withLock { $0.standing }
+        (standing.applied, standing.durable) = (appliedIndex, durableIndex)
+        return standing
+    }
 
     /// As of the last tick at which the member was healing.
     package var stalemate: Stalemate { state.withLock { $0.stalemate } }
 
     func publish(_ stalemate: Stalemate) { state.withLock { $0.stalemate = stalemate } }
-
-    /// Whether what this member writes would not be found by its next start. It then serves no data.
-    package var hasLostDirectory: Bool {
-        get { lostDirectory.load(ordering: .relaxed) }
-        set { lostDirectory.store(newValue, ordering: .relaxed) }
-    }
 
     /// How often the leader has changed.
     package var leaderChanges: UInt64 { state.withLock { $0.leaderChanges } }
@@ -126,7 +106,14 @@ package final class MemberStatus: Sendable {
 
     package var health: Health { state.withLock { $0.standing.health } }
 
-    func publish(_ health: Health) { state.withLock { $0.standing.health = health } }
+    /// Returns the verdict with the faults that others have found.
+    func publish(_ health: Health) -> Health {
+        state.withLock { state in
+            state.standing.health = health
+            state.standing.health.fault = state.faults.min()
+            return state.standing.health
+        }
+    }
 
     /// On a leader: the other members that do not count for a quorum by their own `Health`.
     package var stalledPeers: [MemberID] { state.withLock { $0.stalledPeers } }
@@ -198,7 +185,7 @@ package final class MemberStatus: Sendable {
 
     /// Publishes the status of Raft. `isAlone`: the cluster has no other member. True when the known leader
     /// has changed.
-    func publish(_ status: Node.Status, isAlone: Bool, at now: Instant) -> Bool {
+    func publish(_ status: Node.Status, isAlone: Bool, at now: MonotonicTime) -> Bool {
         state.withLock { state in
             let isChanged = state.standing.leader != status.leader
             if isChanged, status.leader != nil { state.leaderChanges += 1 }

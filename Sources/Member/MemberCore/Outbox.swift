@@ -54,7 +54,7 @@ package enum Letter: Sendable {
 package struct AppliedBatch: Sendable {
     package var replies: [Reply] = []
     /// When the last of their entries was applied.
-    package var applied = Instant(nanoseconds: 0)
+    package var applied = MonotonicTime(nanoseconds: 0)
     package var readable: [UInt64] = []
     /// The current revision, if it has changed or the state was replaced, and if the loop has watchers.
     package var visible: Int64?

@@ -49,7 +49,7 @@ final class EngineLink: Engine {
         gathered = (0..<RequestIDs.loopsMax).map { _ in Slot() }
     }
 
-    var status: EngineStatus { memberStatus.engineStatus }
+    var status: EngineStatus { memberStatus.standing }
     var decidesAlone: Bool { memberStatus.allowsLocalReads }
     var lacksReadIndex: Bool { memberStatus.lacksReadIndex }
     var backendSize: BackendSize { sizes.current }
@@ -76,10 +76,9 @@ final class EngineLink: Engine {
         switchboard.deliver(.event(event), to: switchboard.replica)
     }
 
-    func proposeConfigurationChange(_ id: UInt64, _ change: MembershipProposal) {
-        let proposal = ConfigurationProposal(
-            kind: .configurationChange, data: change.entryData(id: id), change: change.change)
-        switchboard.deliver(.event(.proposeConfigurationChange(tag: id, proposal)), to: switchboard.replica)
+    func proposeConfigurationChange(_ id: UInt64, _ change: MembershipChange) {
+        let event = Replica.Event.proposeConfigurationChange(tag: id, change.proposal(id: id))
+        switchboard.deliver(.event(event), to: switchboard.replica)
     }
 
     func readIndex(_ token: UInt64, of subject: ReadSubject) {
@@ -134,25 +133,6 @@ final class EngineLink: Engine {
             switchboard.tell(waiterOf: first.tag, .dropped(pass.proposals.map(\.tag), .tooManyRequests))
         }
         return pass.readableNow
-    }
-}
-
-extension MembershipProposal {
-    /// The change of Raft's configuration.
-    var change: ConfigurationChange {
-        let change: ConfigurationChange.Kind =
-            switch kind {
-            case .addNode: .addNode
-            case .removeNode: .removeNode
-            case .updateNode: .updateNode
-            case .addLearnerNode: .addLearnerNode
-            }
-        return ConfigurationChange(change, member)
-    }
-
-    /// The data of its entry, a raftpb.ConfChange.
-    func entryData(id: UInt64) -> [UInt8] {
-        ConfigurationEntry(id: id, change: change, context: context).data(kind: .configurationChange)
     }
 }
 

@@ -1,4 +1,3 @@
-import HTTP
 import MemberCore
 import Net
 import Raft
@@ -37,7 +36,7 @@ final class LoopHealth: HealthSource {
         self.healing = healing
     }
 
-    var isLeaderKnown: Bool { status.engineStatus.leader != nil }
+    var isLeaderKnown: Bool { status.standing.leader != nil }
     var isLearner: Bool { membership.isLocalLearner }
     var versions: String { membership.versionsJSON }
 
@@ -51,7 +50,7 @@ final class LoopHealth: HealthSource {
     }
 
     var raftStatus: String {
-        let now = status.engineStatus
+        let now = status.standing
         return JSONWriter.object { json in
             json.text("id", membership.localID.hex)
             json.number("term", now.term.rawValue)
@@ -67,9 +66,7 @@ final class LoopHealth: HealthSource {
     func readLinearizable(_ completion: @escaping (String?) -> Void) {
         if healing?.isUnderWay == true { return completion("member is healing from damage") }
         guard isServing else { return completion("member does not serve clients yet") }
-        if status.hasLostDirectory { return completion("member has lost its data directory") }
-        if status.isMistakenBootstrap { return completion(GRPCStatus.mistakenBootstrap.message) }
-        if status.hasDiverged { return completion("member holds other data than the cluster") }
+        if let fault = status.health.fault { return completion(fault.text) }
         switch status.health.hungDisk {
         case .wal: completion(HealthProbe.hangingWAL)
         case .database: completion("the disk of the database hangs")

@@ -115,10 +115,6 @@ struct LoopSetup: Sendable {
         context.proposed = links.backlogs.pacer.proposed
         context.spoolSpace = spool
         context.log = log
-        context.refusal = { [status = links.status] in
-            if status.isMistakenBootstrap { return .mistakenBootstrap }
-            return status.hasLostDirectory ? .directoryLost : status.hasDiverged ? .diverged : nil
-        }
         context.bootClock = { .nanoseconds(platform_boot_ns()) }
         context.audit = telemetry.audit
         if let tracer = telemetry.tracer { context.trace = { tracer.trace($0) } }

@@ -35,7 +35,7 @@ package protocol Engine: AnyObject, Sendable {
     func proposeWhileLeading(_ term: Term, _ id: UInt64, _ data: [UInt8])
 
     /// Proposes a raftpb.ConfChange (v1) with id, type, node id and context JSON.
-    func proposeConfigurationChange(_ id: UInt64, _ change: MembershipProposal)
+    func proposeConfigurationChange(_ id: UInt64, _ change: MembershipChange)
 
     /// Asks for a linearizable read point. `readable([token])` may be called only when this member has
     /// applied at least the read index (an item queued to the apply thread behind the entries committed
@@ -84,7 +84,7 @@ package protocol Engine: AnyObject, Sendable {
 /// of its own.
 package enum EngineAnswer: Sendable {
     /// These proposals were refused.
-    case dropped([UInt64], DropReason)
+    case dropped([UInt64], Refusal.Reason)
     /// No leader has answered these requests for a read point.
     case readsDropped([UInt64])
     /// To `Engine.perform`.
@@ -109,46 +109,6 @@ package enum EngineAnswer: Sendable {
     case leaderChanged
 }
 
-/// Raft's state as the replica thread last published it.
-package struct EngineStatus: Equatable, Sendable {
-    /// nil: no leader known.
-    package var leader: MemberID?
-    package var term: Term
-    package var committed: LogIndex
-    package var applied: LogIndex
-    /// When this member first heard of this leader; nil while it knows none.
-    package var leaderSince: MonotonicTime?
-    /// This member leads and has asked another one to lead instead (`Node.Status`).
-    package var hasOfferedLeadership: Bool
-    /// The last committed entry that this member's WAL has. `applied` may be ahead of it.
-    package var durable: LogIndex
-    package var unavailability: Unavailability?
-    /// The seconds for which a call that needs the cluster would wait now. It is 0 while the member is
-    /// available, and infinite while it makes no progress.
-    package var expectedWait: Double
-    /// The number of an event loop that hangs. Any other one may get a probe, and would not notice that.
-    package var hungLoop: Int?
-
-    package init(
-        leader: MemberID? = nil, term: Term = Term(0), committed: LogIndex = LogIndex(0),
-        applied: LogIndex = LogIndex(0), leaderSince: MonotonicTime? = nil,
-        hasOfferedLeadership: Bool = false,
-        durable: LogIndex = LogIndex(.max), unavailability: Unavailability? = nil, expectedWait: Double = 0,
-        hungLoop: Int? = nil
-    ) {
-        self.leader = leader
-        self.term = term
-        self.committed = committed
-        self.applied = applied
-        self.leaderSince = leaderSince
-        self.hasOfferedLeadership = hasOfferedLeadership
-        self.durable = durable
-        self.unavailability = unavailability
-        self.expectedWait = expectedWait
-        self.hungLoop = hungLoop
-    }
-}
-
 /// Bytes of the database file.
 package struct BackendSize: Equatable, Sendable {
     /// Bytes of the file.
@@ -165,36 +125,6 @@ package struct BackendSize: Equatable, Sendable {
         self.total = total
         self.inUse = inUse
         self.capacity = capacity
-    }
-}
-
-/// A membership change as it goes into the log.
-package struct MembershipProposal: Equatable, Sendable {
-    /// Raw values are raftpb.ConfChangeType's.
-    package enum Kind: UInt64, Sendable {
-        case addNode = 0
-        case removeNode = 1
-        case updateNode = 2
-        case addLearnerNode = 3
-    }
-
-    package var kind: Kind
-    package var member: MemberID
-    /// The JSON of the change (docs/protocol/members.md); empty for a removal.
-    package var context: [UInt8]
-
-    package init(kind: Kind, member: MemberID, context: [UInt8]) {
-        self.kind = kind
-        self.member = member
-        self.context = context
-    }
-
-    /// The entry of a change as Store describes it.
-    package init(_ change: MembershipChange) {
-        guard let kind = Kind(rawValue: change.type) else {
-            fatalError("no ConfChangeType \(change.type)")
-        }
-        self.init(kind: kind, member: change.member, context: change.context)
     }
 }
 
@@ -226,12 +156,4 @@ package enum MaintenanceResult: Sendable {
     case futureRevision
     /// The disk or the database failed; the text goes to the client with code 2.
     case failed(String)
-}
-
-/// Why a proposal was refused.
-package enum DropReason: Sendable {
-    /// No leader, or a leadership transfer is under way: code 2 `raft proposal dropped`.
-    case dropped
-    /// Committed is more than 5000 entries ahead of applied: `etcdserver: too many requests`.
-    case tooManyRequests
 }

@@ -1,4 +1,5 @@
 import HTTP
+import Replication
 import Store
 
 /// Codes and texts of what the store refuses. Clients compare the texts letter for letter.
@@ -121,12 +122,6 @@ extension GRPCStatus {
     package static let learnerMistaken = etcd(
         .failedPrecondition,
         "a member of etcd takes this learner for a voter since its update; remove it and add it again")
-    package static let directoryLost = etcd(
-        .unavailable, "member has lost its data directory; save a snapshot before it stops")
-    package static let mistakenBootstrap = etcd(
-        .unavailable, "member has bootstrapped a new cluster at the address of another; see its log")
-    package static let diverged = etcd(
-        .unavailable, "member holds other data than the cluster; ask another member")
     static func besideEtcd(_ obstacle: String) -> GRPCStatus { etcd(.failedPrecondition, obstacle) }
     static let unhealthyCluster = etcd(.unavailable, "unhealthy cluster")
     static let clusterVersionNotFound = etcd(
@@ -172,4 +167,22 @@ extension GRPCStatus {
 
     /// An error of Lock and Election as their inner client reports it: the text, the code lost.
     var asInnerClientError: GRPCStatus { GRPCStatus(.unknown, message) }
+}
+
+extension Health.Fault {
+    /// What probes and clients are told.
+    package var text: String {
+        switch self {
+        case .mistakenBootstrap: "member has bootstrapped a new cluster at the address of another"
+        case .lostDirectory: "member has lost its data directory"
+        case .diverged: "member holds other data than the cluster"
+        }
+    }
+}
+
+extension GRPCStatus {
+    init(_ fault: Health.Fault) {
+        let advice = fault == .lostDirectory ? "save a snapshot before it stops" : "ask another member"
+        self.init(.unavailable, "etcdserver: \(fault.text); \(advice)")
+    }
 }

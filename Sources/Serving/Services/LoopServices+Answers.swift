@@ -49,7 +49,7 @@ extension LoopServices {
     }
 
     /// Fails calls whose proposals were refused.
-    func dropped(_ ids: [UInt64], _ reason: DropReason) {
+    func dropped(_ ids: [UInt64], _ reason: Refusal.Reason) {
         let status: GRPCStatus =
             switch reason {
             case .dropped: .proposalDropped
@@ -58,7 +58,7 @@ extension LoopServices {
         for id in ids {
             guard let waiter = requests.waiters.remove(id) else { continue }
             responder.counters.proposalsFailed += 1
-            requests.fail(waiter, reason == .dropped && sendsOn(dropped: waiter) ? .sentOn : status)
+            requests.fail(waiter, reason != .tooManyRequests && sendsOn(dropped: waiter) ? .sentOn : status)
         }
     }
 

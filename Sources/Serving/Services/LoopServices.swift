@@ -106,7 +106,7 @@ package final class LoopServices: GRPCApplication {
     // Calls.
 
     var isHealing: Bool { context.isHealing?() == true }
-    package var takesNewClients: Bool { !isHealing && refusal != .mistakenBootstrap }
+    package var takesNewClients: Bool { !isHealing && refusal != GRPCStatus(.mistakenBootstrap) }
 
     package func opened(_ call: GRPCCall) {
         guard let method = call.route.flatMap(Method.init(rawValue:)) else {
@@ -127,7 +127,7 @@ package final class LoopServices: GRPCApplication {
             return responder.finish(call, method, call.movesOn ? .sentOn : .healing)
         }
         // Even its list of members would lead a client astray.
-        if let refusal, refusal == .mistakenBootstrap {
+        if let refusal, refusal == GRPCStatus(.mistakenBootstrap) {
             return responder.finish(call, method, call.movesOn ? .sentOn : refusal)
         }
         // The operator needs these calls to save its data and to replace it.
@@ -341,7 +341,7 @@ package final class LoopServices: GRPCApplication {
 
     /// Ends the streams of a member that has stopped serving, so that their clients go to another one.
     package func followRefusal() {
-        refusal = context.refusal()
+        refusal = context.engine.status.health.fault.map(GRPCStatus.init)
         guard let refusal else { return }
         watches.endAll(refusal)
         leases.endAll(refusal)

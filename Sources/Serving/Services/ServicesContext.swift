@@ -84,8 +84,6 @@ package struct ServicesContext: Sendable {
     package var audit: AuditTrail?
     /// While it returns true, no call is served. Nil unless the member has started damaged.
     package var isHealing: (@Sendable () -> Bool)?
-    /// While it returns a status, only the calls of an operator are served.
-    package var refusal: @Sendable () -> GRPCStatus? = { nil }
     let sortRoom: SortRoom
 
     var compatibility: Compatibility { Compatibility(membership, programs: engine.peerPrograms) }

@@ -62,7 +62,7 @@ import Transfer
             backlogs: Backlogs(ManualClock().makePacer(), keyspace: store.keyspace, status: status),
             snapshots: directory, loaded: loaded)
         let received = SnapshotMetadata(id: home.id(3, 100), configuration: home.voters)
-        let now = Instant(nanoseconds: 1)
+        let now = MonotonicTime(nanoseconds: 1)
         var outbox = Outbox()
         try worker.take(.committed([Entry(id: home.id(2, 4), data: [])], at: now), at: now, into: &outbox)
         try worker.take(.restore(received), at: now, into: &outbox)

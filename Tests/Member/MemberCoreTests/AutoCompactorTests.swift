@@ -5,7 +5,7 @@ import Testing
 @testable import MemberCore
 
 @Suite struct AutoCompactorTests {
-    let start = Instant(nanoseconds: 0)
+    let start = MonotonicTime(nanoseconds: 0)
 
     /// Looks every `step` for `count` steps, one revision written per step; the compactions made.
     private func run(

@@ -29,7 +29,7 @@ private struct Leader {
 
     mutating func send(_ messages: [Message], at time: Int64) -> [Message] {
         var messages = messages
-        notices.hold(from: &messages, at: Instant(nanoseconds: time * 1000))
+        notices.hold(from: &messages, at: MonotonicTime(nanoseconds: time * 1000))
         return messages
     }
 
@@ -118,7 +118,7 @@ private struct Leader {
         leader.notices.proposed(by: MemberID(3), through: LogIndex(2))
         #expect(
             leader.send([2, 3].map { Leader.durable(to: $0, 2) }, at: 1200) == [Leader.durable(to: 3, 2)])
-        #expect(leader.notices.due == Instant(nanoseconds: 2_200_000))
+        #expect(leader.notices.due == MonotonicTime(nanoseconds: 2_200_000))
         #expect(leader.send([], at: 2200) == [Leader.durable(to: 2, 2)])
     }
 

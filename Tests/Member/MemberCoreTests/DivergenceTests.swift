@@ -8,7 +8,7 @@ import Testing
     private typealias Doubt = ComparisonSchedule.Doubt
     private let different = Comparison.Result.different(what: "keys", revision: 9)
 
-    private func time(_ seconds: Int) -> Instant { Instant(nanoseconds: 0) + .seconds(seconds) }
+    private func time(_ seconds: Int) -> MonotonicTime { MonotonicTime(nanoseconds: 0) + .seconds(seconds) }
 
     /// A schedule that has had these results, one in each minute.
     private func schedule(_ results: [Comparison.Result], doubts: UInt64 = 0) -> ComparisonSchedule {

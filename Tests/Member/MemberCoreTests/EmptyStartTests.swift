@@ -81,7 +81,7 @@ import Testing
 
     @Test func `a member that a cluster has called bootstraps nothing, and joins it only by the same list`() {
         var start = EmptyStart(ticket: 11)
-        start.reports.noteCall(ofCluster: 7, from: ["url-old"], at: Instant(nanoseconds: 0))
+        start.reports.noteCall(ofCluster: 7, from: ["url-old"], at: MonotonicTime(nanoseconds: 0))
         #expect(start.urls(as: members[0], in: list) == ["url-b", "url-c", "url-old"])
         #expect(decision(&start, empty("c", 13), empty("c", 13)) == nil)
         #expect(start.report?.origin == nil)

@@ -8,7 +8,7 @@ import Testing
 
     private func verdicts(_ results: [[Comparison.Result]]) -> [HealingRounds.Verdict] {
         var rounds = HealingRounds()
-        return results.map { rounds.judge($0, voterCount: 3, at: Instant(nanoseconds: 0)) }
+        return results.map { rounds.judge($0, voterCount: 3, at: MonotonicTime(nanoseconds: 0)) }
     }
 
     @Test func `a member serves after five rounds whose responses prove nothing, and not before`() {

@@ -20,7 +20,7 @@ import Testing
                 isLeading: true)
             var member = HealthJudge.Observation(work: work, paging: tick, flush: tick, loops: [tick, tick])
             change(&member, tick)
-            judge.tick(member, at: Instant(nanoseconds: 0))
+            judge.tick(member, at: MonotonicTime(nanoseconds: 0))
             return judge.verdict
         }
     }

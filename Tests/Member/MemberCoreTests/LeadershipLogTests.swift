@@ -8,7 +8,7 @@ import Testing
 /// Member 1 of three tells who leads and why.
 @Suite struct LeadershipLogTests {
     private let lines = LoggedLines()
-    private let start = Instant(nanoseconds: 1_000_000_000_000)
+    private let start = MonotonicTime(nanoseconds: 1_000_000_000_000)
     private let late = Counter()
 
     private func makeLog() -> LeadershipLog {

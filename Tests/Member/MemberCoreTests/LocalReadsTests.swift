@@ -10,7 +10,7 @@ import Testing
 @Suite struct LocalReadsTests {
     @Test(arguments: [[], [MemberID(2)]])
     func `a leader reads without a read point only while it has no learner`(learners: [MemberID]) throws {
-        let (id, now) = (MemberID(1), Instant(nanoseconds: 1))
+        let (id, now) = (MemberID(1), MonotonicTime(nanoseconds: 1))
         let settings = Replica.Settings(
             node: Node.Settings(id: id, seed: 1), snapshotCount: 1000, lastSnapshot: LogIndex(0))
         let snapshot = SnapshotMetadata(

@@ -96,7 +96,7 @@ final class SnapshotRig {
     }
 
     func tell(_ input: SnapshotInput) {
-        worker.take(input, at: Instant(nanoseconds: 0), into: &outbox)
+        worker.take(input, at: MonotonicTime(nanoseconds: 0), into: &outbox)
     }
 
     /// Writes a snapshot and has it recorded. `meanwhile` is called in each pause, and gives it up by false.

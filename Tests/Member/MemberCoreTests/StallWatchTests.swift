@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct StallWatchTests {
     private let lines = LoggedLines()
-    private let start = Instant(nanoseconds: 1_000_000_000_000)
+    private let start = MonotonicTime(nanoseconds: 1_000_000_000_000)
 
     private func state(write: UInt64? = nil, behind: Bool = false, pass: UInt64, leads: Bool = true)
         -> StallWatch.State

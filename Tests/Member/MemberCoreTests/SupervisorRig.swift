@@ -8,7 +8,7 @@ import Raft
 struct SupervisorRig {
     var supervisor: Supervisor
     var state: MemberState
-    var now = Instant(nanoseconds: 0)
+    var now = MonotonicTime(nanoseconds: 0)
     /// Peers that are not named here run in the same cluster.
     var reports: [String: PeerReport] = [:]
     /// The response of a member, by its name. Nil if there is none.

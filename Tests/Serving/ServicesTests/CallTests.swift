@@ -140,7 +140,7 @@ import Testing
             try member.send(stream, PutRequest.with { $0.key = data("a") }, end: true)
             return stream
         }
-        member.dropProposals([.dropped, .tooManyRequests])
+        member.dropProposals([.dropped(.noLeader), .tooManyRequests])
         #expect(member.status(streams[0]) == Failure(code: 2, text: "raft proposal dropped"))
         #expect(member.status(streams[1]) == Failure(code: 2, text: "etcdserver: too many requests"))
     }

@@ -66,7 +66,7 @@ import Testing
 
     @Test(arguments: methods)
     func `a member that knows it is cut off does not wait`(method: EtcdAPI.Method) throws {
-        member.engine.state.withLock { ($0.status.leader, $0.status.unavailability) = (nil, .cutOff) }
+        member.engine.state.withLock { ($0.status.leader, $0.status.health.unavailability) = (nil, .cutOff) }
         #expect(hasRun(try call(method)))
     }
 
@@ -80,7 +80,7 @@ import Testing
         let (read, backup) = (try call(.range), try call(.snapshot))
         member.advance(.seconds(20))
         #expect(member.status(read)?.code == 14 && !hasRun(backup))
-        member.engine.state.withLock { $0.status.expectedWait = .infinity }
+        member.engine.state.withLock { $0.status.health.expectedWait = .infinity }
         member.advance(.seconds(7))
         #expect(member.status(backup)?.code == 14)
     }

@@ -75,7 +75,7 @@ import Testing
         try member.send(read, RangeRequest.with { $0.key = Data("a".utf8) }, end: true)
         member.advance(.seconds(2))
         #expect(try member.responses(read, RangeResponse.self).isEmpty)
-        member.engine.proposeConfigurationChange(0, MembershipProposal(.promote(TestMember.id)))
+        member.engine.proposeConfigurationChange(0, .promote(TestMember.id))
         member.advance(.milliseconds(500))
         #expect(try member.responses(read, RangeResponse.self).first?.count == 1)
     }
@@ -93,7 +93,7 @@ import Testing
     @Test func `without a quorum a change is refused at once`() throws {
         let member = try TestMember()
         let other = ClusterMember(id: MemberID(7), peerURLs: ["http://127.0.0.1:9380"])
-        member.engine.proposeConfigurationChange(0, MembershipProposal(.add(other)))
+        member.engine.proposeConfigurationChange(0, .add(other))
         member.run()
         member.setLeader(nil)
         #expect(throws: Failure(code: 14, text: "etcdserver: unhealthy cluster")) {

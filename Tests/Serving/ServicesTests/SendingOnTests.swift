@@ -18,7 +18,7 @@ import Testing
 
     private func become(_ reason: Unavailability?, expectedWait: Double = .infinity) {
         member.engine.state.withLock {
-            ($0.status.unavailability, $0.status.expectedWait) = (reason, expectedWait)
+            ($0.status.health.unavailability, $0.status.health.expectedWait) = (reason, expectedWait)
         }
         member.advance(.milliseconds(100))
     }
@@ -112,7 +112,7 @@ import Testing
         member.isStalled = true
         let write = try call(.put, put)
         become(.cutOff)
-        member.dropProposals([.dropped])
+        member.dropProposals([.dropped(.noLeader)])
         #expect(isSentOn(write))
     }
 

@@ -45,7 +45,7 @@ struct HealthJudge {
     /// See `Availability.lag`.
     var lag: Double { availability.lag }
 
-    mutating func tick(_ member: Observation, at now: Instant) {
+    mutating func tick(_ member: Observation, at now: MonotonicTime) {
         wal.tick(member.work.write?.rawValue)
         paging.tick(member.paging)
         flush.tick(member.flush)

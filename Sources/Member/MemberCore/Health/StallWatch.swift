@@ -23,7 +23,7 @@ struct StallWatch {
     private struct Wait {
         var mark: UInt64?
         var ticks: UInt64 = 0
-        var since = Instant(nanoseconds: 0)
+        var since = MonotonicTime(nanoseconds: 0)
         var isReported = false
     }
 
@@ -79,7 +79,7 @@ struct StallWatch {
 
     /// Compares the progress with that of the last tick. Returns an impediment that the replica has to be
     /// told, `.some(nil)` when there is none any more, and nil when nothing has changed.
-    mutating func look(_ state: State, at now: Instant) -> Impediment?? {
+    mutating func look(_ state: State, at now: MonotonicTime) -> Impediment?? {
         // A leader may stall for an election timeout, other members for half of it. An entry that takes long
         // to apply does so on every member; without the shorter limit the leadership would move from one to
         // the next for nothing.
@@ -128,7 +128,7 @@ struct StallWatch {
 
     /// Counts the ticks for which `mark` has not changed. Nil means that there is no work.
     private mutating func count(
-        _ mark: UInt64?, at place: Int, _ kind: Impediment, _ state: State, _ now: Instant
+        _ mark: UInt64?, at place: Int, _ kind: Impediment, _ state: State, _ now: MonotonicTime
     ) {
         if let mark, mark == waits[place].mark {
             waits[place].ticks += 1
@@ -160,7 +160,7 @@ struct StallWatch {
     }
 
     /// What the replica was told last, with the time since it began.
-    func present(at now: Instant) -> String? {
+    func present(at now: MonotonicTime) -> String? {
         guard let told, let place = Impediment.allCases.firstIndex(of: told) else { return nil }
         return Self.text(told, now - waits[place].since)
     }

@@ -21,15 +21,15 @@ package struct AutoCompactor {
 
     private let mode: Mode
     /// The oldest first. A sample goes when the next one is a period old.
-    private var samples: [(time: Instant, revision: Int64)]
-    private var nextLook: Instant
-    private var nextSaving: Instant
-    private var lastSuccess: Instant?
+    private var samples: [(time: MonotonicTime, revision: Int64)]
+    private var nextLook: MonotonicTime
+    private var nextSaving: MonotonicTime
+    private var lastSuccess: MonotonicTime?
     private var isPending = false
     /// What the caller has to save for the next start. It takes the value.
     var unsaved: RevisionSamples?
 
-    init(mode: Mode, saved: RevisionSamples = RevisionSamples(), now: Instant) {
+    init(mode: Mode, saved: RevisionSamples = RevisionSamples(), now: MonotonicTime) {
         self.mode = mode
         samples = saved.all.map { (now + (.zero - $0.age), $0.revision) }
         (nextLook, nextSaving) = (now, now)
@@ -37,11 +37,11 @@ package struct AutoCompactor {
     }
 
     /// The time of the next call of `due`, or nil when automatic compaction is off.
-    var next: Instant? { mode == .off ? nil : nextLook }
+    var next: MonotonicTime? { mode == .off ? nil : nextLook }
 
     /// The revision at which to compact now, or nil. The caller proposes the compaction, and then calls
     /// `finished`.
-    mutating func due(at now: Instant, _ revisions: Revisions, isLeader: Bool) -> Int64? {
+    mutating func due(at now: MonotonicTime, _ revisions: Revisions, isLeader: Bool) -> Int64? {
         guard !isPending, now >= nextLook else { return nil }
         let compacted = max(revisions.compaction ?? 0, 0)
         let target: Int64
@@ -67,12 +67,12 @@ package struct AutoCompactor {
 
     /// Has to be called after the compaction that `due` has asked for. After a failure it is tried again at
     /// the next sample.
-    mutating func finished(at now: Instant, succeeded: Bool) {
+    mutating func finished(at now: MonotonicTime, succeeded: Bool) {
         isPending = false
         if succeeded { lastSuccess = now }
     }
 
-    private mutating func sample(_ revision: Int64, at now: Instant, keeping period: Duration) {
+    private mutating func sample(_ revision: Int64, at now: MonotonicTime, keeping period: Duration) {
         // Samples above the store's revision are those of data that it has replaced.
         if samples.last?.revision ?? 0 > revision { samples = [] }
         if samples.last?.revision != revision { samples.append((now, revision)) }
@@ -80,7 +80,7 @@ package struct AutoCompactor {
         samples.removeFirst(max(expired - 1, 0))
     }
 
-    private mutating func save(at now: Instant, spacing: Duration) {
+    private mutating func save(at now: MonotonicTime, spacing: Duration) {
         var saved = RevisionSamples()
         for (time, revision) in samples where saved.all.last.map({ $0.age - (now - time) >= spacing }) ?? true
         {

@@ -26,12 +26,12 @@ struct Departure {
     private var stage = Stage.gathering
     private let settings: Supervisor.Settings
     private let logger: Logger
-    private let began: Instant
-    private var lastLeader: Instant
+    private let began: MonotonicTime
+    private var lastLeader: MonotonicTime
     /// When a returning member could last have ended the wait.
-    private var lastHope: Instant
+    private var lastHope: MonotonicTime
     /// Until then the lowest name may bring the quorum back, so the lack of a leader does not end the wait.
-    private var returnDeadline: Instant
+    private var returnDeadline: MonotonicTime
 
     private static let gatheringTime = Duration.seconds(2)
     /// The limit of a wait that no returning member can end. A kubelet takes up to 90 seconds to update a
@@ -40,7 +40,7 @@ struct Departure {
     /// After so many election timeouts without a leader there is no quorum to keep.
     private static let leaderlessTimeouts = 10
 
-    init(_ settings: Supervisor.Settings, logger: Logger, at now: Instant) {
+    init(_ settings: Supervisor.Settings, logger: Logger, at now: MonotonicTime) {
         (self.settings, self.logger) = (settings, logger)
         (began, lastLeader, lastHope, returnDeadline) = (now, now, now, now)
     }
@@ -49,7 +49,7 @@ struct Departure {
     var announcement: PeerReport.Departure { stage == .going || stage == .granted ? .going : .waiting }
     var needsReports: Bool { stage == .waiting || stage == .going }
 
-    mutating func tick(_ state: MemberState, at now: Instant, into actions: inout [Supervisor.Action]) {
+    mutating func tick(_ state: MemberState, at now: MonotonicTime, into actions: inout [Supervisor.Action]) {
         guard stage != .granted else { return }
         if state.leader != nil { lastLeader = now }
         let isLeaderless = now - lastLeader > settings.electionTimeout * Self.leaderlessTimeouts
@@ -62,7 +62,7 @@ struct Departure {
 
     /// Judges a round that has begun while `needsReports` was true.
     mutating func endRound(
-        _ reports: PeerReports, _ state: MemberState, at now: Instant, into actions: inout [Supervisor.Action]
+        _ reports: PeerReports, _ state: MemberState, at now: MonotonicTime, into actions: inout [Supervisor.Action]
     ) {
         invariant(stage != .gathering, "A stop is judged before the other members can know of it.")
         guard stage != .granted, let plan = plan(state) else { return }

@@ -10,19 +10,19 @@ struct Diagnosis {
     private(set) var isTroubled = false
 
     private let settings: Supervisor.Settings
-    private let began: Instant
-    private var lastWhole: Instant
+    private let began: MonotonicTime
+    private var lastWhole: MonotonicTime
 
     /// The time between two rounds that only serve to report.
     static let interval = Duration.seconds(10)
     /// A healing that ends sooner is not reported.
     private static let healingTimeMax = Duration.seconds(1)
 
-    init(_ settings: Supervisor.Settings, at now: Instant) {
+    init(_ settings: Supervisor.Settings, at now: MonotonicTime) {
         (self.settings, began, lastWhole) = (settings, now, now)
     }
 
-    mutating func tick(_ reports: PeerReports, _ state: MemberState, isReady: Bool, at now: Instant) {
+    mutating func tick(_ reports: PeerReports, _ state: MemberState, isReady: Bool, at now: MonotonicTime) {
         if state.isWhole { lastWhole = now }
         isTroubled = now - lastWhole >= max(.seconds(3), settings.electionTimeout * 3)
         let absent = isTroubled ? state.unconnected.filter { reports.hasAsked($0.peerURLs) } : []

@@ -31,12 +31,12 @@ struct Housekeeping {
     private var underWay: OwnRequest?
     private(set) var isPublished = false
     /// Nil once authentication has been seen to be on, or if it is not wanted.
-    private var authenticationDue: Instant?
+    private var authenticationDue: MonotonicTime?
     private var awaitsPromotion: Bool
 
     private static let authenticationPause = Duration.milliseconds(500)
 
-    init(_ settings: Supervisor.Settings, at now: Instant) {
+    init(_ settings: Supervisor.Settings, at now: MonotonicTime) {
         self.settings = settings
         compactor = AutoCompactor(mode: settings.compaction, saved: settings.revisionSamples, now: now)
         authenticationDue = settings.enablesAuthentication ? now : nil
@@ -46,7 +46,7 @@ struct Housekeeping {
     /// Must not be called before the member's state has passed its checks. `mayBeReady` is false while
     /// the first clients have to wait for another reason.
     mutating func step(
-        _ state: MemberState, mayBeReady: Bool, at now: Instant, into actions: inout [Supervisor.Action]
+        _ state: MemberState, mayBeReady: Bool, at now: MonotonicTime, into actions: inout [Supervisor.Action]
     ) {
         if isPublished, !isReady, mayBeReady {
             if state.isAuthEnabled { authenticationDue = nil }
@@ -60,7 +60,7 @@ struct Housekeeping {
         actions.append(.request(request))
     }
 
-    mutating func ended(succeeded: Bool, at now: Instant) {
+    mutating func ended(succeeded: Bool, at now: MonotonicTime) {
         invariant(underWay != nil, "A request of the member has ended that was not made.")
         switch underWay.take() {
         case .announcement(.attributes) where succeeded: isPublished = true
@@ -71,7 +71,7 @@ struct Housekeeping {
         }
     }
 
-    private mutating func next(_ state: MemberState, at now: Instant) -> OwnRequest? {
+    private mutating func next(_ state: MemberState, at now: MonotonicTime) -> OwnRequest? {
         guard isPublished else {
             // Until it has applied its own addition, a member cannot tell which form the others can apply.
             return state.local != nil && state.healing == nil ? attributes(state, origin: nil) : nil

@@ -14,7 +14,7 @@ import Store
 struct LeaderPreference {
     private let settings: Supervisor.Settings
     private let logger: Logger
-    private var pinnedUntil: Instant
+    private var pinnedUntil: MonotonicTime
     private var lastSeen: (leader: MemberID?, handoverCount: Int) = (nil, 0)
     private var reads: Recurrence
     private var isReading = false
@@ -26,13 +26,13 @@ struct LeaderPreference {
     private static let streakMin = 10
     static let pinTime = Duration.seconds(180)
 
-    init(_ settings: Supervisor.Settings, logger: Logger, at now: Instant) {
+    init(_ settings: Supervisor.Settings, logger: Logger, at now: MonotonicTime) {
         (self.settings, self.logger, pinnedUntil) = (settings, logger, now)
         reads = Recurrence(every: settings.electionTimeout)
     }
 
     /// A handover counts at once, because a peer may ask before the next tick.
-    func pinsLeader(_ state: MemberState, at now: Instant) -> Bool {
+    func pinsLeader(_ state: MemberState, at now: MonotonicTime) -> Bool {
         now < pinnedUntil || state.handoverCount != lastSeen.handoverCount
     }
 
@@ -43,7 +43,7 @@ struct LeaderPreference {
 
     /// `isServing` is false while the member starts, heals or stops.
     mutating func tick(
-        _ state: MemberState, isServing: Bool, at now: Instant, into actions: inout [Supervisor.Action]
+        _ state: MemberState, isServing: Bool, at now: MonotonicTime, into actions: inout [Supervisor.Action]
     ) {
         probations.tick(state, at: now)
         let hasLostLeadership = lastSeen.leader == state.localID && !state.leads
@@ -67,7 +67,7 @@ struct LeaderPreference {
     }
 
     mutating func endRound(
-        _ reports: PeerReports, _ state: MemberState, at now: Instant, into actions: inout [Supervisor.Action]
+        _ reports: PeerReports, _ state: MemberState, at now: MonotonicTime, into actions: inout [Supervisor.Action]
     ) {
         guard exchange(&needsReports, with: false), !pinsLeader(state, at: now),
             let leader = state.leadingPeer, leader.id == lastSeen.leader,

@@ -11,7 +11,7 @@ struct MistakenBootstrap {
     private(set) var isFound = false
 
     private let settings: Supervisor.Settings
-    private let began: Instant
+    private let began: MonotonicTime
 
     static let text =
         "this member has bootstrapped a new cluster at the address of another, and serves nobody"
@@ -19,11 +19,11 @@ struct MistakenBootstrap {
     private static let listeningTime = Duration.milliseconds(200)
     private static let youthMax = Duration.seconds(600)
 
-    init(_ settings: Supervisor.Settings, at now: Instant) { (self.settings, began) = (settings, now) }
+    init(_ settings: Supervisor.Settings, at now: MonotonicTime) { (self.settings, began) = (settings, now) }
 
     /// Returns false while such a call may still come in time to keep the first client away. The member must
     /// have applied its WAL.
-    mutating func review(_ reports: PeerReports, _ state: MemberState, at now: Instant) -> Bool {
+    mutating func review(_ reports: PeerReports, _ state: MemberState, at now: MonotonicTime) -> Bool {
         let isYoung = settings.isBootstrapped && now - began < Self.youthMax
         guard state.others.isEmpty, state.removed.isEmpty, isYoung || state.revisions.keys == 1 else {
             return true

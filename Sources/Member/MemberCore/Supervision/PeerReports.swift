@@ -42,7 +42,7 @@ package struct PeerReports: Sendable {
     package struct Caller: Sendable {
         package var clusterID: UInt64
         package var peer: NamedPeer
-        var time: Instant
+        var time: MonotonicTime
     }
 
     /// The responses of the last round of probes.
@@ -84,7 +84,7 @@ package struct PeerReports: Sendable {
             ?? .silent(reason: "it was not asked")
     }
 
-    package mutating func noteCall(ofCluster id: UInt64, from urls: [String], at now: Instant) {
+    package mutating func noteCall(ofCluster id: UInt64, from urls: [String], at now: MonotonicTime) {
         let peer = NamedPeer(name: "a member of cluster \(String(id, radix: 16))", urls: urls)
         callers.removeAll { $0.peer.urls == urls }
         callers = callers.suffix(Self.callersMax - 1) + [Caller(clusterID: id, peer: peer, time: now)]

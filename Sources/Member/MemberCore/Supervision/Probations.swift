@@ -9,18 +9,18 @@ import Store
 struct Probations {
     private struct Probation {
         let length: Duration
-        var end: Instant
+        var end: MonotonicTime
     }
 
     /// `since` is nil for the first leader that this member has seen, which may have led for long.
-    private var leader: (id: MemberID, since: Instant?)?
+    private var leader: (id: MemberID, since: MonotonicTime?)?
     private var byMember: [MemberID: Probation] = [:]
 
     private static let shortLeadershipMax = Duration.seconds(300)
 
     var members: Set<MemberID> { Set(byMember.keys) }
 
-    mutating func tick(_ state: MemberState, at now: Instant) {
+    mutating func tick(_ state: MemberState, at now: MonotonicTime) {
         if let id = state.leader, id != leader?.id {
             endLeadership(at: now)
             leader = (id, leader == nil ? nil : now)
@@ -37,7 +37,7 @@ struct Probations {
     }
 
     /// A member that stays connected has only handed over, and waits no longer than the pin holds.
-    private mutating func endLeadership(at now: Instant) {
+    private mutating func endLeadership(at now: MonotonicTime) {
         guard let leader, let since = leader.since, now - since < Self.shortLeadershipMax else { return }
         let pinTime = LeaderPreference.pinTime
         byMember[leader.id] = Probation(length: pinTime + (now - since) * 2, end: now + pinTime)

@@ -9,15 +9,15 @@ import Store
 struct Promotion {
     private let keepUpTime: Duration
     /// The last index of the leader at each tick of that time, the oldest first.
-    private var marks: [(time: Instant, last: LogIndex)] = []
-    private var lastAttempt: Instant?
+    private var marks: [(time: MonotonicTime, last: LogIndex)] = []
+    private var lastAttempt: MonotonicTime?
 
     private static let retryInterval = Duration.seconds(1)
 
     init(keepUpTime: Duration) { self.keepUpTime = keepUpTime }
 
     /// Has to be called at every tick. Returns the learner to promote now.
-    mutating func candidate(_ state: MemberState, mayPromote: Bool, at now: Instant) -> MemberID? {
+    mutating func candidate(_ state: MemberState, mayPromote: Bool, at now: MonotonicTime) -> MemberID? {
         guard state.leads, let own = state.progress[state.localID] else {
             marks.removeAll()
             return nil

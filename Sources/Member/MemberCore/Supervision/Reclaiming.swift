@@ -9,7 +9,7 @@ import Store
 /// together at least one sees the other, and tries again after a random time.
 struct Reclaiming {
     private enum Stage: Equatable {
-        case resting(until: Instant)
+        case resting(until: MonotonicTime)
         /// A round of probes is under way.
         case asking(claims: Bool)
         case copying
@@ -17,8 +17,8 @@ struct Reclaiming {
 
     private var stage: Stage
     private var verdict = DatabaseSpace.Verdict.keep
-    private var lastSample: (time: Instant, inUse: PlainSize)?
-    private var nextCopy: Instant
+    private var lastSample: (time: MonotonicTime, inUse: PlainSize)?
+    private var nextCopy: MonotonicTime
     private var random: SeededGenerator
     private let logger: Logger
 
@@ -26,7 +26,7 @@ struct Reclaiming {
     private static let pauseAfterSuccess = Duration.seconds(10)
     private static let pauseAfterFailure = Duration.seconds(600)
 
-    init(seed: UInt64, logger: Logger, at now: Instant) {
+    init(seed: UInt64, logger: Logger, at now: MonotonicTime) {
         (stage, nextCopy, random, self.logger) = (
             .resting(until: now), now, SeededGenerator(seed: seed), logger
         )
@@ -35,7 +35,7 @@ struct Reclaiming {
     /// What the member tells its peers.
     var isClaimed: Bool { stage == .asking(claims: true) || stage == .copying }
 
-    mutating func sample(_ space: DatabaseSpace, at now: Instant) {
+    mutating func sample(_ space: DatabaseSpace, at now: MonotonicTime) {
         if let last = lastSample {
             guard now - last.time >= Self.sampleInterval else { return }
             let found = space.verdict(growth: space.inUse - last.inUse, in: now - last.time)
@@ -48,18 +48,18 @@ struct Reclaiming {
         lastSample = (now, space.inUse)
     }
 
-    func needsReports(_ state: MemberState, at now: Instant) -> Bool {
+    func needsReports(_ state: MemberState, at now: MonotonicTime) -> Bool {
         guard case .resting(let end) = stage, now >= end, state.leader != nil else { return false }
         return claims(state, at: now) || !needlessAlarms(state).isEmpty
     }
 
     /// Has to be called when a round of probes of all members begins.
-    mutating func beginRound(_ state: MemberState, at now: Instant) {
+    mutating func beginRound(_ state: MemberState, at now: MonotonicTime) {
         if needsReports(state, at: now) { stage = .asking(claims: claims(state, at: now)) }
     }
 
     mutating func endRound(
-        _ reports: PeerReports, _ state: MemberState, at now: Instant, into actions: inout [Supervisor.Action]
+        _ reports: PeerReports, _ state: MemberState, at now: MonotonicTime, into actions: inout [Supervisor.Action]
     ) {
         guard case .asking(let claims) = stage else { return }
         let peers = state.others.filter(\.isStarted).map { (id: $0.id, report: reports[$0.peerURLs]) }
@@ -78,13 +78,13 @@ struct Reclaiming {
         actions.append(.defragment)
     }
 
-    mutating func defragmented(succeeded: Bool, at now: Instant) {
+    mutating func defragmented(succeeded: Bool, at now: MonotonicTime) {
         nextCopy = now + (succeeded ? Self.pauseAfterSuccess : Self.pauseAfterFailure)
         rest(at: now)
     }
 
     /// No reader is hurried for work that can wait.
-    private func claims(_ state: MemberState, at now: Instant) -> Bool {
+    private func claims(_ state: MemberState, at now: MonotonicTime) -> Bool {
         now >= nextCopy && verdict == .reclaim && !state.isCompactionHeldBack
     }
 
@@ -92,7 +92,7 @@ struct Reclaiming {
         state.space.hasRoom ? state.alarms.filter { $0.kind == .noSpace } : []
     }
 
-    private mutating func rest(at now: Instant) {
+    private mutating func rest(at now: MonotonicTime) {
         stage = .resting(until: now + .milliseconds(Int.random(in: 500...1500, using: &random)))
     }
 }

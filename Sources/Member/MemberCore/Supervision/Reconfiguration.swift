@@ -13,29 +13,29 @@ struct Reconfiguration {
     private var vacated: [ClusterMember] = []
     private var underWay: MembershipChange?
     /// When a member without data has last probed this one.
-    private var lastAsked: Instant?
+    private var lastAsked: MonotonicTime?
 
     /// Such a member probes several times a second, so after this time it has joined or ended.
     private static let askingTime = Duration.seconds(5)
 
     init(keepUpTime: Duration) { promotion = Promotion(keepUpTime: keepUpTime) }
 
-    mutating func asked(at now: Instant) { lastAsked = now }
+    mutating func asked(at now: MonotonicTime) { lastAsked = now }
 
-    func isAsked(at now: Instant) -> Bool { lastAsked.map { now - $0 < Self.askingTime } ?? false }
+    func isAsked(at now: MonotonicTime) -> Bool { lastAsked.map { now - $0 < Self.askingTime } ?? false }
 
-    func needsReports(_ state: MemberState, at now: Instant) -> Bool {
+    func needsReports(_ state: MemberState, at now: MonotonicTime) -> Bool {
         state.leads && (isAsked(at: now) || plan(state).differsFromList)
     }
 
     /// The machines to probe that are no members. Those that the list names must hear of this cluster before
     /// they bootstrap another one.
-    func machines(_ state: MemberState, at now: Instant) -> [NamedPeer] {
+    func machines(_ state: MemberState, at now: MonotonicTime) -> [NamedPeer] {
         state.leads && isAsked(at: now)
             ? plan(state).vacant + vacated.map(NamedPeer.init) : plan(state).missing
     }
 
-    mutating func tick(_ state: MemberState, at now: Instant, into actions: inout [Supervisor.Action]) {
+    mutating func tick(_ state: MemberState, at now: MonotonicTime, into actions: inout [Supervisor.Action]) {
         forgetSucceeded(state)
         if !needsReports(state, at: now) { awaited = nil }
         if let learner = promotion.candidate(state, mayPromote: underWay == nil, at: now) {

@@ -2,13 +2,13 @@
 /// the condition began to hold.
 struct Recurrence {
     private let interval: Duration
-    private var due: Instant?
+    private var due: MonotonicTime?
 
     /// An interval of zero means never.
     init(every interval: Duration) { self.interval = interval }
 
     /// Whether it is time. Has to be called at every tick.
-    mutating func isDue(at now: Instant, while condition: Bool = true) -> Bool {
+    mutating func isDue(at now: MonotonicTime, while condition: Bool = true) -> Bool {
         guard interval > .zero, condition else {
             due = nil
             return false

@@ -22,7 +22,7 @@ package struct Supervisor {
     private var reports = PeerReports()
     /// Nil between two rounds.
     private var round: Round?
-    private var lastRoundBegan: Instant?
+    private var lastRoundBegan: MonotonicTime?
     private var reconfiguration: Reconfiguration
     private var housekeeping: Housekeeping
     private var reclaiming: Reclaiming?
@@ -57,7 +57,7 @@ package struct Supervisor {
     /// The time between two rounds while something is to change.
     static let probeInterval = Duration.milliseconds(500)
 
-    package init(_ settings: Settings, logger: Logger, at now: Instant) {
+    package init(_ settings: Settings, logger: Logger, at now: MonotonicTime) {
         (self.settings, self.logger) = (settings, logger)
         reconfiguration = Reconfiguration(keepUpTime: settings.keepUpTime)
         housekeeping = Housekeeping(settings, at: now)
@@ -99,14 +99,14 @@ package struct Supervisor {
 
     /// The time until the next tick. It is short while clients wait for the start, and for a compactor with a
     /// short retention.
-    package func pause(at now: Instant) -> Duration {
+    package func pause(at now: MonotonicTime) -> Duration {
         guard housekeeping.isReady else { return .milliseconds(5) }
         let usual = Duration.milliseconds(250)
         return housekeeping.compactor.next.map { min(usual, max(.milliseconds(20), $0 - now)) } ?? usual
     }
 
     /// What this member responds to a probe, as far as the supervisor knows it.
-    package func report(_ state: MemberState, at now: Instant) -> PeerReport.Running {
+    package func report(_ state: MemberState, at now: MonotonicTime) -> PeerReport.Running {
         var report = PeerReport.Running(clusterID: state.clusterID, members: state.members)
         (report.history, report.forcedRemovals) = (state.history, state.membership.forcedRemovals)
         (report.hasRoom, report.isReclaiming) = (state.space.hasRoom, reclaiming?.isClaimed == true)
@@ -121,7 +121,7 @@ package struct Supervisor {
     }
 
     package mutating func handle(
-        _ input: Input, _ state: MemberState, at now: Instant, into actions: inout [Action]
+        _ input: Input, _ state: MemberState, at now: MonotonicTime, into actions: inout [Action]
     ) {
         if !needsVersions(state) {
             // Neither the last result nor responses that are on their way say anything about a later time.
@@ -157,7 +157,7 @@ package struct Supervisor {
         state.leads && VersionSteering.needsPoll(state.membership)
     }
 
-    private mutating func tick(_ state: MemberState, at now: Instant, into actions: inout [Action]) {
+    private mutating func tick(_ state: MemberState, at now: MonotonicTime, into actions: inout [Action]) {
         if state.isStopRequested, departure == nil {
             departure = Departure(settings, logger: logger, at: now)
         }
@@ -172,7 +172,7 @@ package struct Supervisor {
         if round == nil { beginRoundIfDue(state, at: now, into: &actions) }
     }
 
-    private func purpose(_ state: MemberState, at now: Instant) -> Purpose {
+    private func purpose(_ state: MemberState, at now: MonotonicTime) -> Purpose {
         if departure?.needsReports == true { return .departure }
         if reconfiguration.needsReports(state, at: now) || needsVersions(state) { return .decision }
         if reclaiming?.needsReports(state, at: now) == true || preference.needsReports { return .decision }
@@ -180,7 +180,7 @@ package struct Supervisor {
         return reconfiguration.isAsked(at: now) ? .successorOfLeader : .invitation
     }
 
-    private mutating func beginRoundIfDue(_ state: MemberState, at now: Instant, into actions: inout [Action])
+    private mutating func beginRoundIfDue(_ state: MemberState, at now: MonotonicTime, into actions: inout [Action])
     {
         let purpose = purpose(state, at: now)
         let machines = reconfiguration.machines(state, at: now)
@@ -202,7 +202,7 @@ package struct Supervisor {
             .probe(urls, asksVersions: needsVersions(state), confirmsLeader: purpose == .departure))
     }
 
-    private mutating func endRound(_ state: MemberState, at now: Instant, into actions: inout [Action]) {
+    private mutating func endRound(_ state: MemberState, at now: MonotonicTime, into actions: inout [Action]) {
         invariant(round != nil, "Reports have come although no round of probes was under way.")
         if let leader = state.leadingPeer, reports[leader.peerURLs].succeeds(leader) {
             actions.append(.askForLeadership)

@@ -58,7 +58,7 @@ package struct ApplyWorker: ~Copyable {
 
     /// Applies one input. The answers wait for the end of the turn.
     package mutating func take(
-        _ input: ApplyInput, at now: Instant, into outbox: inout Outbox
+        _ input: ApplyInput, at now: MonotonicTime, into outbox: inout Outbox
     ) throws(MemberFailure) {
         switch input {
         case .committed(let entries, let time):
@@ -73,14 +73,14 @@ package struct ApplyWorker: ~Copyable {
     }
 
     /// Sends the answers. `applied` is the time at which the last entries were applied.
-    package mutating func endTurn(applied: Instant, into outbox: inout Outbox) {
+    package mutating func endTurn(applied: MonotonicTime, into outbox: inout Outbox) {
         releaseReaders()
         answer(applied: applied, into: &outbox)
     }
 
     /// As above, but the answers for the event loop of this number are returned, not sent.
     package mutating func endTurn(
-        applied: Instant, answering loop: Int, into outbox: inout Outbox
+        applied: MonotonicTime, answering loop: Int, into outbox: inout Outbox
     ) -> AppliedBatch {
         releaseReaders()
         let batch = takeBatch(of: loop, applied: applied)
@@ -100,7 +100,7 @@ package struct ApplyWorker: ~Copyable {
     }
 
     private mutating func apply(
-        _ entries: [Entry], committed: Instant, at now: Duration, into outbox: inout Outbox
+        _ entries: [Entry], committed: MonotonicTime, at now: Duration, into outbox: inout Outbox
     ) throws(MemberFailure) {
         results.removeAll()
         let bytes = entries.reduce(0) { $0 + $1.data.count }
@@ -186,7 +186,7 @@ package struct ApplyWorker: ~Copyable {
         add(&batches[loop])
     }
 
-    private mutating func takeBatch(of loop: Int, applied: Instant) -> AppliedBatch {
+    private mutating func takeBatch(of loop: Int, applied: MonotonicTime) -> AppliedBatch {
         owed &= ~(1 << loop)
         var batch = AppliedBatch()
         swap(&batch, &batches[loop])
@@ -194,7 +194,7 @@ package struct ApplyWorker: ~Copyable {
         return batch
     }
 
-    private mutating func answer(applied: Instant, into outbox: inout Outbox) {
+    private mutating func answer(applied: MonotonicTime, into outbox: inout Outbox) {
         while owed != 0 {
             let loop = owed.trailingZeroBitCount
             outbox.send(.answers(takeBatch(of: loop, applied: applied), loop: loop))

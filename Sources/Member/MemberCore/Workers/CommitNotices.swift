@@ -29,15 +29,15 @@ struct CommitNotices {
         var held: Message?
         /// The highest durable index that it was sent, and a later one that is held back.
         var durable = LogIndex(0)
-        var heldDurable: (message: Message, due: Instant)?
+        var heldDurable: (message: Message, due: MonotonicTime)?
     }
 
     private var followers: [Follower] = []
     /// When entries were last sent, and whether that was within `window` of the time before.
-    private var lastAppend: Instant?
+    private var lastAppend: MonotonicTime?
     private var isFlowing = false
     /// When `hold` has to be called again. Nil while no notice is held.
-    private(set) var due: Instant?
+    private(set) var due: MonotonicTime?
     /// On a follower: the highest commit index that a leader has told it.
     private var heard = LogIndex(0)
 
@@ -49,7 +49,7 @@ struct CommitNotices {
 
     /// Takes the notices that may wait out of the messages that are about to be sent, and adds those that may
     /// wait no longer.
-    mutating func hold(from messages: inout [Message], at now: Instant) {
+    mutating func hold(from messages: inout [Message], at now: MonotonicTime) {
         var hasEntries = false
         messages.removeAll { message in
             if case .append(let append) = message.payload, !append.entries.isEmpty { hasEntries = true }
@@ -73,7 +73,7 @@ struct CommitNotices {
         for place in followers.indices { releaseDurable(at: place, into: &messages, at: now) }
     }
 
-    private mutating func releaseDurable(at place: Int, into messages: inout [Message], at now: Instant) {
+    private mutating func releaseDurable(at place: Int, into messages: inout [Message], at now: MonotonicTime) {
         guard let (message, end) = followers[place].heldDurable, let index = message.remarks.durable else {
             return
         }
@@ -87,7 +87,7 @@ struct CommitNotices {
     }
 
     /// Notes what the message tells its receiver. Returns true if it is a notice, which is then held.
-    private mutating func take(_ message: Message, at now: Instant) -> Bool {
+    private mutating func take(_ message: Message, at now: MonotonicTime) -> Bool {
         switch message.payload {
         case .append(let append) where append.entries.isEmpty && append.previous != .zero:
             // An append at the beginning of the log is a question, and no other follows before its answer.

@@ -12,7 +12,7 @@ struct EtcdPeers {
     /// The entry that was last logged as withheld from each member.
     private var logged: [MemberID: LogIndex] = [:]
     /// See `park`. The oldest comes first.
-    private var parked: [(proposal: Message, end: Instant)] = []
+    private var parked: [(proposal: Message, end: MonotonicTime)] = []
     private let logger: Logger
 
     /// Further proposals do not wait.
@@ -31,7 +31,7 @@ struct EtcdPeers {
     ///
     /// A new member of etcd serves no client before it has applied its own first request. If that is in its
     /// snapshot, it waits for the request timeout.
-    mutating func park(_ proposal: Message, at now: Instant) -> Bool {
+    mutating func park(_ proposal: Message, at now: MonotonicTime) -> Bool {
         parked.removeAll { $0.end <= now }
         guard parked.count < Self.parkedMax else { return false }
         parked.append((proposal, now + Self.parkingTime))
@@ -39,7 +39,7 @@ struct EtcdPeers {
     }
 
     /// The proposals that have waited for this message of their sender.
-    mutating func proposals(releasedBy message: Message, at now: Instant) -> [Message] {
+    mutating func proposals(releasedBy message: Message, at now: MonotonicTime) -> [Message] {
         guard !parked.isEmpty, case .appendAccepted(let index) = message.payload, index > LogIndex(0) else {
             return []
         }

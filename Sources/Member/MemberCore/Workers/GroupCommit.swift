@@ -16,19 +16,19 @@ struct GroupCommit {
 
     private var meanSync = Duration.zero
     /// When the last write began or ended, whichever was later.
-    private var lastChange = Instant(nanoseconds: 0)
+    private var lastChange = MonotonicTime(nanoseconds: 0)
     /// The entries of the last write; after its end, with those that came meanwhile.
     private var expected = 0
     /// It rises when a held write gets half of its missing entries, and falls otherwise.
     private var credit = creditMax
     private var writeCount = 0
-    private var held: (until: Instant, entryCount: Int)?
+    private var held: (until: MonotonicTime, entryCount: Int)?
 
     /// When `mayBegin` has to be asked again. Nil while no write is held.
-    var due: Instant? { held?.until }
+    var due: MonotonicTime? { held?.until }
 
     /// Whether a write that needs a sync may begin now. After true it has to, and `synced` has to follow.
-    mutating func mayBegin(entryCount: Int, at now: Instant) -> Bool {
+    mutating func mayBegin(entryCount: Int, at now: MonotonicTime) -> Bool {
         let isShort = entryCount > 0 && entryCount < expected
         if let (until, before) = held {
             if isShort, until - now > .zero { return false }
@@ -47,7 +47,7 @@ struct GroupCommit {
     }
 
     /// `waiting` entries have come during the write.
-    mutating func synced(waiting: Int, at now: Instant) {
+    mutating func synced(waiting: Int, at now: MonotonicTime) {
         meanSync += (now - lastChange - meanSync) / Self.syncsInMean
         lastChange = now
         expected += waiting

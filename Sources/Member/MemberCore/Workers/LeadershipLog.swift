@@ -28,10 +28,10 @@ struct LeadershipLog {
     private var vote: MemberID?
     private var sign: Sign?
     private var heard = false
-    private var heardAt: Instant
+    private var heardAt: MonotonicTime
     /// True when the last connection with the leader was lost, and nothing was received from it since.
     private var isCutOff = false
-    private var transferBegan: Instant?
+    private var transferBegan: MonotonicTime?
 
     struct Pace {
         var heartbeatInterval: Duration
@@ -39,7 +39,7 @@ struct LeadershipLog {
     }
 
     init(
-        localID: MemberID, pace: Pace, logger: Logger, lateHeartbeats: Counter, now: Instant
+        localID: MemberID, pace: Pace, logger: Logger, lateHeartbeats: Counter, now: MonotonicTime
     ) {
         self.localID = localID
         self.pace = pace
@@ -70,7 +70,7 @@ struct LeadershipLog {
         logger.info("\(id) received \(what) from \(message.from.hex) at term \(last.term.rawValue)")
     }
 
-    mutating func tick(at now: Instant) {
+    mutating func tick(at now: MonotonicTime) {
         guard heard else { return }
         heardAt = now
         heard = false
@@ -79,7 +79,7 @@ struct LeadershipLog {
 
     /// Has to be called when this member sends heartbeats as the leader. As in etcd they are late after more
     /// than two intervals.
-    mutating func heartbeatsLeft(late: Duration, isDiskBusy: Bool, at now: Instant) {
+    mutating func heartbeatsLeft(late: Duration, isDiskBusy: Bool, at now: MonotonicTime) {
         if late <= pace.heartbeatInterval { return }
         lateHeartbeats.add()
         guard let untold = lateLines.take(at: now.nanoseconds) else { return }
@@ -95,7 +95,7 @@ struct LeadershipLog {
     }
 
     /// Has to be called when the last connection with the leader is lost.
-    mutating func lostConnection(at now: Instant) {
+    mutating func lostConnection(at now: MonotonicTime) {
         tick(at: now)
         isCutOff = true
     }
@@ -119,7 +119,7 @@ struct LeadershipLog {
     }
 
     /// Logs the changes since the last status. `stall` describes what delays this member, if anything does.
-    mutating func changed(to now: Node.Status, stall: String?, at time: Instant) {
+    mutating func changed(to now: Node.Status, stall: String?, at time: MonotonicTime) {
         let before = last
         last = now
         guard let before else { return report(role: now, reason: nil) }
@@ -164,7 +164,7 @@ struct LeadershipLog {
     }
 
     private mutating func reportTransfer(
-        _ before: Node.Status, _ now: Node.Status, _ stall: String?, _ time: Instant
+        _ before: Node.Status, _ now: Node.Status, _ stall: String?, _ time: MonotonicTime
     ) {
         if before.transferee == now.transferee { return }
         if let old = before.transferee {
@@ -190,7 +190,7 @@ struct LeadershipLog {
     }
 
     private func reason(
-        _ before: Node.Status, _ now: Node.Status, _ stall: String?, _ time: Instant
+        _ before: Node.Status, _ now: Node.Status, _ stall: String?, _ time: MonotonicTime
     ) -> String? {
         guard let old = before.leader else { return nil }
         if old == localID { return reasonOfStepping(before, now, stall) }

@@ -47,7 +47,7 @@ package struct ReplicaWorker: ~Copyable {
     /// `lateHeartbeats` counts the heartbeats that were sent too late.
     package init(
         _ settings: MemberSettings, replica: Replica, lessor: Lessor, status: MemberStatus,
-        pacer: Pacer, logger: Logger, lateHeartbeats: Counter, at now: Instant
+        pacer: Pacer, logger: Logger, lateHeartbeats: Counter, at now: MonotonicTime
     ) {
         self.replica = replica
         self.replica.remarks.priority = UInt64(settings.leaderPriority)
@@ -69,7 +69,7 @@ package struct ReplicaWorker: ~Copyable {
     }
 
     /// Has to be called once, before the first turn.
-    package mutating func begin(at now: Instant, into outbox: inout Outbox) throws(MemberFailure) {
+    package mutating func begin(at now: MonotonicTime, into outbox: inout Outbox) throws(MemberFailure) {
         if replica.status.committed > replica.status.applied { status.replayEnd = replica.status.committed }
         followConfiguration(at: now, into: &outbox)
         // A member that decides alone disturbs no other by its election: it begins at once.
@@ -79,7 +79,7 @@ package struct ReplicaWorker: ~Copyable {
 
     /// Tells the replica that a heartbeat interval has passed; `late`: how long ago the tick was due. `turn`
     /// carries out the effects.
-    package mutating func tick(late: Duration, at now: Instant) {
+    package mutating func tick(late: Duration, at now: MonotonicTime) {
         let isHealing = replica.status.healing != nil
         isWriteOverdue = !effects.node.write.isEmpty
         replica.handle(.tick, into: &effects)
@@ -107,18 +107,17 @@ package struct ReplicaWorker: ~Copyable {
     }
 
     /// Tells Raft, the peers, the other threads and the operator what the judge decides.
-    private mutating func judgeHealth(at now: Instant) {
+    private mutating func judgeHealth(at now: MonotonicTime) {
         let before = judge.verdict
         hasHadLeader = hasHadLeader || replica.status.leader != nil
         judge.tick(observation, at: now)
-        let health = judge.verdict
-        status.publish(health)
+        let health = status.publish(judge.verdict)
         if health.impediment != before.impediment {
             replica.handle(.impeded(health.impediment), into: &effects)
         }
         replica.remarks.isDiskStalled = !health.countsForQuorum
         replica.remarks.isLeftBehind = health.unavailability != nil
-        replica.remarks.isUnfit = !health.mayLead || status.hasDiverged
+        replica.remarks.isUnfit = !health.mayLead
         replica.remarks.stallTicks = judge.stalls.recentTicks
         guard health.unavailability != before.unavailability else { return }
         guard let reason = health.unavailability else { return logger.info("serving all clients again") }
@@ -148,7 +147,7 @@ package struct ReplicaWorker: ~Copyable {
 
     /// Gives every input to the replica, then carries out the effects.
     package mutating func turn(
-        _ inputs: [ReplicaInput], at now: Instant, into outbox: inout Outbox
+        _ inputs: [ReplicaInput], at now: MonotonicTime, into outbox: inout Outbox
     ) throws(MemberFailure) {
         replica.pass(to: .nanoseconds(now.nanoseconds), into: &effects)
         if let newIndex = newlyApplied() { replica.handle(.applied(newIndex), into: &effects) }
@@ -158,12 +157,12 @@ package struct ReplicaWorker: ~Copyable {
     }
 
     /// When the driver has to make a turn even without an input.
-    package var turnDue: Instant? {
-        let reads = replica.readsDue.map { Instant(nanoseconds: 0) + $0 }
+    package var turnDue: MonotonicTime? {
+        let reads = replica.readsDue.map { MonotonicTime(nanoseconds: 0) + $0 }
         return earlier(reads, earlier(notices.due, groupCommit.due))
     }
 
-    private func earlier(_ one: Instant?, _ other: Instant?) -> Instant? {
+    private func earlier(_ one: MonotonicTime?, _ other: MonotonicTime?) -> MonotonicTime? {
         guard let one, let other else { return one ?? other }
         return min(one, other)
     }
@@ -183,7 +182,7 @@ package struct ReplicaWorker: ~Copyable {
     }
 
     private mutating func take(
-        _ input: ReplicaInput, at now: Instant, into outbox: inout Outbox
+        _ input: ReplicaInput, at now: MonotonicTime, into outbox: inout Outbox
     ) throws(MemberFailure) {
         switch input {
         case .proposals(let entries): replica.handle(.propose(entries), into: &effects)
@@ -231,7 +230,7 @@ package struct ReplicaWorker: ~Copyable {
         outbox.send(.journal(.claims(indexes, followSnapshot: claims.followSnapshot)))
     }
 
-    private mutating func parks(_ message: Message, at now: Instant) -> Bool {
+    private mutating func parks(_ message: Message, at now: MonotonicTime) -> Bool {
         guard case .proposal = message.payload, isLeading, etcdPeers.contains(message.from),
             replica.progress.contains(where: { $0.id == message.from && $0.match == LogIndex(0) })
         else { return false }
@@ -263,7 +262,7 @@ package struct ReplicaWorker: ~Copyable {
     /// Addresses every effect to its worker. The status is published first: no thread may see this member as
     /// the leader after the message that gave the leadership away has been sent, and the apply thread must
     /// see it as the leader when it applies the first entry of the term.
-    private mutating func act(at now: Instant, into outbox: inout Outbox) throws(MemberFailure) {
+    private mutating func act(at now: MonotonicTime, into outbox: inout Outbox) throws(MemberFailure) {
         if let loss = effects.node.loss { throw .logLost(loss) }
         if let news = effects.status {
             publish(news, at: now, into: &outbox)
@@ -287,7 +286,7 @@ package struct ReplicaWorker: ~Copyable {
     }
 
     /// Sends committed entries and readers to the apply thread.
-    private mutating func handOn(at now: Instant, into outbox: inout Outbox) {
+    private mutating func handOn(at now: MonotonicTime, into outbox: inout Outbox) {
         if let metadata = effects.node.restore {
             outbox.send(.apply(.restore(metadata)))
             effects.node.restore = nil
@@ -311,12 +310,12 @@ package struct ReplicaWorker: ~Copyable {
         }
     }
 
-    private mutating func followConfiguration(at now: Instant, into outbox: inout Outbox) {
+    private mutating func followConfiguration(at now: MonotonicTime, into outbox: inout Outbox) {
         isAlone = replica.configuration.members.allSatisfy { $0 == localID }
         publish(replica.status, at: now, into: &outbox)
     }
 
-    private mutating func startWrite(at now: Instant, into outbox: inout Outbox) {
+    private mutating func startWrite(at now: MonotonicTime, into outbox: inout Outbox) {
         // The last write waits for no other, because its entries may be applied already.
         guard writing == nil || isStopping, hasWrite else { return }
         if effects.node.write.mustSync {
@@ -332,7 +331,7 @@ package struct ReplicaWorker: ~Copyable {
 
     /// Sends messages at once, while the write goes on. The node holds back those that reveal something not
     /// yet durable. For a snapshot the snapshot thread is asked for a file first.
-    private mutating func sendMessages(at now: Instant, into outbox: inout Outbox) {
+    private mutating func sendMessages(at now: MonotonicTime, into outbox: inout Outbox) {
         if effects.node.messages.isEmpty, notices.due == nil { return }
         var messages = effects.node.messages
         effects.node.messages.removeAll(keepingCapacity: true)
@@ -346,7 +345,7 @@ package struct ReplicaWorker: ~Copyable {
         if !messages.isEmpty { outbox.send(.messages(messages)) }
     }
 
-    private mutating func publish(_ news: Node.Status, at now: Instant, into outbox: inout Outbox) {
+    private mutating func publish(_ news: Node.Status, at now: MonotonicTime, into outbox: inout Outbox) {
         // Of a status that says nothing new of the leadership nothing is asked: one comes with every batch.
         if leadership.isNews(news) {
             leadership.changed(to: news, stall: judge.stalls.present(at: now), at: now)

@@ -34,8 +34,8 @@ package struct SnapshotWorker {
     /// The snapshot whose file is complete, and waits for its record.
     private var unrecorded: EntryID?
     /// When the present turn began to verify a whole file, and the earliest time at which one does so again.
-    private var verificationBegan: Instant?
-    private var verificationDue = Instant(nanoseconds: .min)
+    private var verificationBegan: MonotonicTime?
+    private var verificationDue = MonotonicTime(nanoseconds: .min)
     package private(set) var isStopping = false
     /// That of the member's state.
     package var history: () -> History? = { nil }
@@ -71,7 +71,7 @@ package struct SnapshotWorker {
     /// Whether another member waits for the next file.
     package var isAwaited: Bool { peers.isAwaited }
 
-    package mutating func take(_ input: SnapshotInput, at now: Instant, into outbox: inout Outbox) {
+    package mutating func take(_ input: SnapshotInput, at now: MonotonicTime, into outbox: inout Outbox) {
         switch input {
         case .wanted:
             isUnderWay = true
@@ -91,10 +91,10 @@ package struct SnapshotWorker {
     }
 
     /// Has to be called after the inputs of a turn.
-    package mutating func endTurn(at now: Instant) {
+    package mutating func endTurn(at now: MonotonicTime) {
         guard let began = verificationBegan.take() else { return }
         let period = Double(now.nanoseconds - began.nanoseconds) / Self.processorShare
-        verificationDue = Instant(nanoseconds: began.nanoseconds + Int64(period))
+        verificationDue = MonotonicTime(nanoseconds: began.nanoseconds + Int64(period))
     }
 
     /// Makes room on the volume, and asks for a checkpoint if one is needed before --snapshot-count brings
@@ -214,7 +214,7 @@ package struct SnapshotWorker {
         look(into: &outbox)
     }
 
-    private mutating func take(_ want: PeerSnapshots.Want, at now: Instant, into outbox: inout Outbox) {
+    private mutating func take(_ want: PeerSnapshots.Want, at now: MonotonicTime, into outbox: inout Outbox) {
         if let newest = peers.newest, let fault = fault(of: newest.id, for: want.member, at: now) {
             logger.warning(
                 "snapshot cannot be sent; a new one is made",
@@ -244,7 +244,7 @@ package struct SnapshotWorker {
     ///
     /// The receiver verifies what it gets. So the whole file is read here only after a transfer has failed,
     /// and for no more than `processorShare` of the time, because transfers can fail many times a second.
-    private mutating func fault(of file: EntryID, for member: MemberID, at now: Instant) -> String? {
+    private mutating func fault(of file: EntryID, for member: MemberID, at now: MonotonicTime) -> String? {
         let isThorough =
             peers.wasNewestGiven(to: member) && verificationBegan == nil
             && now.nanoseconds >= verificationDue.nanoseconds

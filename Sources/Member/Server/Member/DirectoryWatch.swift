@@ -55,8 +55,7 @@ final class DirectoryWatch: Sendable {
                     + "member again, or replace the member (docs/operating/members.md)")
         }
         let lost = lostFolder ?? ((try? DurableLog.exists(in: log)) == false ? log : nil)
-        guard (lost != nil) != status.hasLostDirectory else { return }
-        status.hasLostDirectory = lost != nil
+        guard status.set(.lostDirectory, lost != nil) else { return }
         guard let lost else { return telemetry.logger.info("the data directory is back") }
         let advice = "do not stop the member before `etcdctl snapshot save` has saved its data"
         telemetry.logger.error(

@@ -345,7 +345,7 @@ final class Member: Sendable {
         // A member with a new address calls this one before its name leads there. Messages go both ways then.
         func leadsAnybody() -> Bool {
             let (active, programs) = (links.engine.activePeers, links.engine.peerPrograms)
-            return links.status.engineStatus.leader == localID
+            return links.status.standing.leader == localID
                 && voters.contains { active[$0] != nil || (programs[$0] ?? nil) != nil }
         }
         guard leadsAnybody(), !ending.isRemoved, let bell = try? Doorbell() else { return }

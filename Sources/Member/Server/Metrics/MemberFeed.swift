@@ -82,7 +82,7 @@ final class MemberFeed: Sendable {
 
     private func updateMember(_ shown: inout Shown) {
         let metrics = telemetry.metrics
-        let now = links.status.engineStatus
+        let now = links.status.standing
         metrics.member.hasLeader.set(now.leader != nil)
         metrics.member.isLeader.set(now.leader == store.membership.localID)
         metrics.member.isLearner.set(store.membership.isLocalLearner)

@@ -50,7 +50,7 @@ struct EarlyElection {
                 hasten()
             }
         }
-        let leader = status.engineStatus.leader
+        let leader = status.standing.leader
         if let heard, heard == leader, links.activeSince(heard) == nil { hasten() }
         heard = leader.flatMap { links.activeSince($0) == nil ? nil : $0 }
     }

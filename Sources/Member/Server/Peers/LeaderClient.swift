@@ -79,7 +79,7 @@ final class LeaderClient {
 
     /// Nil while no leader is known.
     private var route: Route? {
-        let status = links.status.engineStatus
+        let status = links.status.standing
         return status.leader.map { Route(leader: $0, term: status.term, url: transport.preferredURL(of: $0)) }
     }
 

@@ -86,7 +86,7 @@ final class LeaderQueryHandler {
             links.switchboard.deliver(.publishProgress, to: links.switchboard.replica)
         }
         let waiting = Waiting(
-            request: request, committed: links.status.engineStatus.committed,
+            request: request, committed: links.status.standing.committed,
             deadline: loop.now + applyTimeout, reply: reply)
         if links.status.allowsLocalReads {
             answer(waiting)
@@ -105,7 +105,7 @@ final class LeaderQueryHandler {
         guard request.changesMembership else { return handle(request, of: asker, reply) }
         guard store.auth.isEnabled else { return handle(request, reply) }
         // The member that asks may have applied the entry of the token before this one.
-        let committed = links.status.engineStatus.committed
+        let committed = links.status.standing.committed
         attempt(until: loop.now + applyTimeout, late: .applyTooSlow, reply) { [self] in
             guard links.status.appliedIndex >= committed else { return nil }
             if let refusal = refusal(of: request, isFromMember) { return .answered(.failed(refusal)) }
@@ -275,7 +275,7 @@ final class LeaderQueryHandler {
         }
         let request = drawID()
         promotions[request] = reply
-        links.engine.proposeConfigurationChange(request, MembershipProposal(.promote(id)))
+        links.engine.proposeConfigurationChange(request, .promote(id))
         loop.schedule(after: configuration.requestTimeout) { [weak self] in
             self?.promotions.removeValue(forKey: request)?(.failed(.timedOut))
         }

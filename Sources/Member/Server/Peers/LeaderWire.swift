@@ -199,7 +199,7 @@ extension WebResponse {
 
 extension MembershipRequest {
     fileprivate var encoded: [UInt8] {
-        var bytes = MembershipProposal(change).entryData(id: id)
+        var bytes = change.proposal(id: id).data
         bytes.appendField(5, rules.isStrict)
         bytes.appendField(6, UInt64(max(0, rules.learnersMax)))
         return bytes

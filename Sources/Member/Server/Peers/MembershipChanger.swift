@@ -57,13 +57,13 @@ final class MembershipChanger {
 
     /// Calls `reply` once, at once or later, on this thread.
     func handle(_ request: MembershipRequest, _ reply: @escaping Reply) {
-        look(at: request, committed: links.status.engineStatus.committed, asked: loop.now, reply)
+        look(at: request, committed: links.status.standing.committed, asked: loop.now, reply)
     }
 
     private func look(
         at request: MembershipRequest, committed: LogIndex, asked: MonotonicTime, _ reply: @escaping Reply
     ) {
-        guard links.status.engineStatus.leader == membership.localID else {
+        guard links.status.standing.leader == membership.localID else {
             return reply(.failed(.notLeading))
         }
         if loop.now >= asked + requestTimeout { return reply(.failed(.timedOut)) }
@@ -105,14 +105,8 @@ final class MembershipChanger {
             proposed = Proposed(
                 request: request, change: change, tag: tag, note: note, asked: asked, reply: reply)
             // The entry carries the id that the asked member has given it, because its client waits for that.
-            let proposal = MembershipProposal(change)
-            links.switchboard.deliver(
-                .event(
-                    .proposeConfigurationChange(
-                        tag: tag,
-                        ConfigurationProposal(
-                            kind: .configurationChange, data: proposal.entryData(id: request.id),
-                            change: proposal.change))), to: links.switchboard.replica)
+            let event = Replica.Event.proposeConfigurationChange(tag: tag, change.proposal(id: request.id))
+            links.switchboard.deliver(.event(event), to: links.switchboard.replica)
             awaitEffect(of: tag, until: loop.now + applyTimeout)
         }
     }

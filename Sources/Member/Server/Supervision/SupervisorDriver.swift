@@ -93,7 +93,6 @@ final class SupervisorDriver {
         waits.report(supervisor.waits, advice: supervisor.advice)
         waits.report(absent: supervisor.absentPeers)
         store.keyspace.needed.setSpaceShort(!start.disk.space.hasRoom)
-        links.status.hasDiverged = supervisor.hasDiverged
         keepLoopsOffTheDisk()
         if supervisor.toReplace != replaced {
             let metric = telemetry.metrics.member.toReplace
@@ -106,7 +105,8 @@ final class SupervisorDriver {
     func handle(_ input: Supervisor.Input) {
         var actions: [Supervisor.Action] = []
         supervisor.handle(input, state, at: .now(), into: &actions)
-        links.status.isMistakenBootstrap = supervisor.isMistakenBootstrap
+        links.status.set(.mistakenBootstrap, supervisor.isMistakenBootstrap)
+        links.status.set(.diverged, supervisor.hasDiverged)
         for action in actions { perform(action) }
     }
 

@@ -17,7 +17,7 @@ struct ApplyDriver: ~Copyable {
     private let archive: ArchiveLink?
     private var outbox = Outbox()
     /// When the last entries were applied.
-    private var lastApplied = Instant(nanoseconds: 0)
+    private var lastApplied = MonotonicTime(nanoseconds: 0)
     /// The inputs of the present turn. The array is kept so that its memory is reused.
     private var inputs: [ApplyInput] = []
 
@@ -59,17 +59,17 @@ struct ApplyDriver: ~Copyable {
     private mutating func take(_ input: ApplyInput) {
         if case .restore(let metadata) = input { announce(metadata) }
         worker.machine.isDatabaseCold = worker.machine.keyspace.environment.cache.isCold
-        let began = Instant.now()
+        let began = MonotonicTime.now()
         do throws(MemberFailure) { try worker.take(input, at: began, into: &outbox) } catch { fail(error) }
         switchboard.deliver(&outbox)
         switch input {
         case .committed(let entries, _): report(entries, since: began)
-        case .restore(let metadata): report(metadata, took: Instant.now() - began)
+        case .restore(let metadata): report(metadata, took: MonotonicTime.now() - began)
         case .readable, .stop: break
         }
     }
 
-    private mutating func report(_ entries: [Entry], since began: Instant) {
+    private mutating func report(_ entries: [Entry], since began: MonotonicTime) {
         lastApplied = .now()
         archive?.applied(entries)
         let machine = worker.machine  // the metrics are changed meanwhile, and are a part of self as it is

@@ -105,7 +105,7 @@ final class LoopThread {
     }
 
     private func handle(_ batch: AppliedBatch) {
-        if !batch.replies.isEmpty { services.replies(batch.replies, applied: batch.applied.monotonic) }
+        if !batch.replies.isEmpty { services.replies(batch.replies, applied: batch.applied) }
         if let revision = batch.visible { services.visible(revision) }
         if !batch.readable.isEmpty { services.readable(batch.readable) }
     }

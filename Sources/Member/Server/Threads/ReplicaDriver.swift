@@ -27,7 +27,7 @@ struct ReplicaDriver: ~Copyable {
     mutating func turn(tickLate: Duration?) {
         switchboard.replica.drain(into: &batch)
         switchboard.arrivedEntryBytes.store(0, ordering: .relaxed)
-        let now = Instant.now()
+        let now = MonotonicTime.now()
         if let tickLate {
             worker.tick(late: tickLate, at: now)
             // The guest that entries were left to may hang.
@@ -49,9 +49,9 @@ struct ReplicaDriver: ~Copyable {
         return true
     }
 
-    private mutating func turn(at now: Instant) {
+    private mutating func turn(at now: MonotonicTime) {
         do throws(MemberFailure) { try worker.turn(batch, at: now, into: &outbox) } catch { fail(error) }
         batch.removeAll(keepingCapacity: true)
-        if let due = worker.turnDue { switchboard.replicaAlarm.set(due.monotonic) }
+        if let due = worker.turnDue { switchboard.replicaAlarm.set(due) }
     }
 }

@@ -35,7 +35,7 @@ extension Switchboard {
         case .membershipChanged: deliver(.membershipChanged, to: peers)
         case .answers(let batch, let loop):
             if let box = mailbox(loop: loop) { deliver(.applied(batch), to: box) }
-        case .refused(let refusal): answer(refusal)
+        case .refused(let refusal): tell(waiterOf: refusal.tag, .dropped([refusal.tag], refusal.reason))
         case .readsDropped(let tokens): drop(reads: tokens)
         case .leaderChanged: tellLoops(.leaderChanged)
         case .restored: deliver(.restored, to: peersAnswers)
@@ -50,14 +50,5 @@ extension Switchboard {
 
     private func drop(reads tokens: [UInt64]) {
         for token in tokens { tell(waiterOf: token, .readsDropped([token])) }
-    }
-
-    private func answer(_ refusal: Refusal) {
-        let reason: DropReason =
-            switch refusal.reason {
-            case .tooManyRequests: .tooManyRequests
-            case .dropped: .dropped
-            }
-        tell(waiterOf: refusal.tag, .dropped([refusal.tag], reason))
     }
 }

@@ -23,7 +23,7 @@ final class ClientConnection {
 
         init(_ member: Member, peer: String) { (self.member, peerDescription) = (member, peer) }
 
-        var now: MonotonicTime { member.loopTime }
+        var now: MonotonicTime { member.now }
 
         func requestFlush() {
             wantsFlush = true

@@ -9,7 +9,7 @@ extension Member {
     /// What a member has in memory while it waits.
     struct Waiting {
         var start: EmptyStart
-        let since: Instant
+        let since: MonotonicTime
         /// The responses of the present round.
         var responses: [String: PeerReport] = [:]
     }

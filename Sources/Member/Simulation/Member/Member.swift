@@ -135,7 +135,7 @@ final class Member {
     }
 
     /// The time that the workers are told.
-    var now: Instant { Instant(nanoseconds: Int64(clock(at: cluster.now)) * 1000) }
+    var now: MonotonicTime { MonotonicTime(nanoseconds: Int64(clock(at: cluster.now)) * 1000) }
 
     var snapshots: SnapshotDirectory {
         var snapshots = SnapshotDirectory(directory.snapshots, disk: disk)
@@ -149,9 +149,6 @@ final class Member {
     func endOfHang(_ work: Impediment) -> Moment? { hangs[work].flatMap { cluster.now < $0 ? $0 : nil } }
 
     func disturb(until moment: Moment) { disturbedUntil = max(disturbedUntil, moment) }
-
-    /// The time that the services are told.
-    var loopTime: MonotonicTime { MonotonicTime(nanoseconds: now.nanoseconds) }
 
     /// The real time of one tick of the member's clock.
     var tickInterval: UInt64 { UInt64(Int64(cluster.scenario.tick) * (1_000_000 - skew) / 1_000_000) }

@@ -25,7 +25,7 @@ final class Running {
     var inbox: [ReplicaInput] = []
     var isTurnPlanned = false
     /// The time of the last turn that was planned for what the replica worker holds back.
-    var alarm: Instant?
+    var alarm: MonotonicTime?
     var leads = false
     /// For the last term that it has won.
     var leaderChecker: LeaderChecker?

@@ -53,7 +53,7 @@ final class SimulatedEngine: Engine {
         add(.work(id, work))
     }
 
-    func proposeConfigurationChange(_ id: UInt64, _ change: MembershipProposal) { unexpected(change) }
+    func proposeConfigurationChange(_ id: UInt64, _ change: MembershipChange) { unexpected(change) }
     func perform(_ id: UInt64, _ operation: MaintenanceOperation) { unexpected(operation) }
     func transferLeadership(to target: MemberID) { unexpected(target) }
 

@@ -41,7 +41,7 @@ final class SimulatedLoop {
         _ backlogs: Backlogs, ids: RequestIDs.Boot
     ) {
         (self.member, self.boot, self.engine) = (member, boot, engine)
-        engine.now = member.loopTime
+        engine.now = member.now
         var context = ServicesContext(
             member: member.id, clusterID: member.cluster.id, limits: member.cluster.serving.limits,
             engine: engine, keyspace: store.keyspace, lessor: store.lessor, membership: store.membership,
@@ -78,7 +78,7 @@ final class SimulatedLoop {
 
     /// Reads the mailbox and the sockets, lets the services work, and writes to the sockets.
     func pass(_ running: Running) {
-        let now = member.loopTime
+        let now = member.now
         engine.now = now
         // What is asked for before the end of the pass needs no further one.
         isPassPlanned = true

@@ -111,7 +111,7 @@ final class ClusterService {
             // The asked member checks the change, as in etcd.
             switch guardian.judge(request.change, beside: context.compatibility) {
             case .propose(let change, _):
-                return context.engine.proposeConfigurationChange(request.id, MembershipProposal(change))
+                return context.engine.proposeConfigurationChange(request.id, change)
             case .refuse(let status): refusal = status
             }
         }

@@ -16,7 +16,7 @@ package struct HealthProbe {
     /// event loop hangs, because that loop's clients cannot read. A record that is not in memory is left
     /// on the disk.
     package func readSerializable() -> String? {
-        if let loop = requests.context.engine.status.hungLoop { return "event loop \(loop) hangs" }
+        if let loop = requests.context.engine.status.health.hungLoop { return "event loop \(loop) hangs" }
         do throws(MVCCError) {
             var options = SelectionOptions()
             options.limit = 1

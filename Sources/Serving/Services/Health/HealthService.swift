@@ -38,7 +38,7 @@ final class HealthService {
     }
 
     private var serving: HealthCheckResponse.ServingStatus {
-        engine.status.hungLoop == nil ? .serving : .notServing
+        engine.status.health.hungLoop == nil ? .serving : .notServing
     }
 
     private static func status(_ value: HealthCheckResponse.ServingStatus) -> [UInt8] {

@@ -16,7 +16,7 @@ extension EngineRequests {
 
     var isKnownToBeCutOff: Bool {
         let status = context.engine.status
-        return status.leader == nil && status.unavailability == .cutOff
+        return status.leader == nil && status.health.unavailability == .cutOff
     }
 
     /// Takes out the reads that have waited for a majority in vain. Has to be called at each tick.
@@ -40,7 +40,7 @@ extension EngineRequests {
     func expireReads() {
         for read in reads.removeExpired(now: now) {
             if case .maintenance(let call, _, _) = read, call.isOpen,
-                context.engine.status.expectedWait.isFinite
+                context.engine.status.health.expectedWait.isFinite
             {
                 reads.gather(read)
             } else {

@@ -27,7 +27,7 @@ struct Detour {
     /// The oldest first.
     var held: [Held] = []
     private let requestTimeout: Duration
-    /// See `EngineStatus.expectedWait`.
+    /// See `Health.expectedWait`.
     private var expectedWait = 0.0
     /// Since when no call at all could be answered in its time. Nil while one could.
     private var outageBegan: MonotonicTime?

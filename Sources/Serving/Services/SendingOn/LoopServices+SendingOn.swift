@@ -18,12 +18,12 @@ extension LoopServices {
     /// Has to be called at each tick.
     func followAvailability() {
         let (status, now) = (context.engine.status, requests.now)
-        guard status.unavailability != nil || isHealing else {
+        guard status.health.unavailability != nil || isHealing else {
             for held in detour.take()?.held ?? [] { resume(held) }
             return
         }
         var present = detour.take() ?? Detour(requestTimeout: context.limits.requestTimeout)
-        present.follow(expectedWait: status.expectedWait, at: now)
+        present.follow(expectedWait: status.health.expectedWait, at: now)
         let waiting = exchange(&present.held, with: []).filter(\.call.isOpen)
         detour = present
         for held in waiting {
@@ -38,7 +38,7 @@ extension LoopServices {
                 detour?.held.append(held)
             }
         }
-        sendReadsOn(present, isDiskStalled: status.unavailability == .disk)
+        sendReadsOn(present, isDiskStalled: status.health.unavailability == .disk)
         if present.outage(at: now) >= context.limits.electionTimeout {
             leases.keepAlives.forEachStream(isWaiting: { $0.isWaiting }) { $0.sendOnIfOverdue() }
         }

@@ -37,10 +37,10 @@ final class LocalEngine: Engine {
         propose(id, data)
     }
 
-    func proposeConfigurationChange(_ id: UInt64, _ change: MembershipProposal) {
+    func proposeConfigurationChange(_ id: UInt64, _ change: MembershipChange) {
         var data: [UInt8] = []
         data.appendField(1, id)
-        data.appendField(2, change.kind.rawValue)
+        data.appendField(2, change.type)
         data.appendField(3, change.member.rawValue)
         data.appendField(4, change.context)
         state.withLock { $0.entries.append((id, .configurationChange, data)) }

@@ -106,7 +106,7 @@ final class TestMember: SessionHost {
         local.isLearner = role != .voter
         local.becomesVoter = role == .comingVoter
         local.clientURLs = ["http://127.0.0.1:2379"]
-        engine.proposeConfigurationChange(0, MembershipProposal(.add(local)))
+        engine.proposeConfigurationChange(0, .add(local))
         engine.state.withLock {
             $0.status.leader = TestMember.id
             $0.status.term = Term(2)
@@ -153,7 +153,7 @@ final class TestMember: SessionHost {
     private(set) var askedReads = 0
 
     /// Drops the proposals that wait, each for its reason.
-    func dropProposals(_ reasons: [DropReason]) {
+    func dropProposals(_ reasons: [Refusal.Reason]) {
         for (proposal, reason) in zip(engine.take(\.entries), reasons) {
             services.dropped([proposal.id], reason)
         }
@@ -233,7 +233,7 @@ final class TestMember: SessionHost {
             switch guardian(request.rules).judge(request.change) {
             case .refuse(let status): return .failed(.refused(status))
             case .propose(let change, let note):
-                engine.proposeConfigurationChange(request.id, MembershipProposal(change))
+                engine.proposeConfigurationChange(request.id, change)
                 return .proposed(note: note)
             }
         case .promote(let id, _):

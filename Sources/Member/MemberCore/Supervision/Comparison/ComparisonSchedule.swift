@@ -8,7 +8,7 @@ struct ComparisonSchedule {
     struct Doubt {
         var count: UInt64 = 0
         var revision: Int64 = 0
-        var time = Instant(nanoseconds: 0)
+        var time = MonotonicTime(nanoseconds: 0)
     }
 
     struct Difference: Equatable {
@@ -29,11 +29,11 @@ struct ComparisonSchedule {
     /// Whether the comparison that has begun last goes without a hash.
     private(set) var sparesHash = false
     private var isNew = true
-    private var running: (since: Instant, doubt: Doubt)?
+    private var running: (since: MonotonicTime, doubt: Doubt)?
     /// The doubtful entries that are known to have changed nothing, or whose difference is known.
     private var settled: UInt64 = 0
-    private var lastResult: Instant
-    private var notBefore: Instant
+    private var lastResult: MonotonicTime
+    private var notBefore: MonotonicTime
 
     private static let pauseMin: Duration = .seconds(1)
     /// It leaves time to find and confirm a difference within a minute.
@@ -49,10 +49,10 @@ struct ComparisonSchedule {
     /// After this time a member that answers is taken to have applied an entry.
     private static let lagMax: Duration = .seconds(60)
 
-    init(at now: Instant) { (lastResult, notBefore) = (now, now) }
+    init(at now: MonotonicTime) { (lastResult, notBefore) = (now, now) }
 
     /// Whether a comparison is due. If so, `end` has to be called with its result.
-    mutating func begin(at now: Instant, _ doubt: Doubt, megabytes: Int64, isEtcd: Bool = false) -> Bool {
+    mutating func begin(at now: MonotonicTime, _ doubt: Doubt, megabytes: Int64, isEtcd: Bool = false) -> Bool {
         let isQuick = isEtcd ? megabytes < Self.quickEtcdMegabytes : megabytes <= Self.quickMegabytes
         let isUnknown = !agrees && difference == nil && isQuick
         let hasCause = isSuspect || isWanted || doubt.count > settled || isUnknown
@@ -66,7 +66,7 @@ struct ComparisonSchedule {
         return true
     }
 
-    mutating func end(_ result: Comparison.Result, at now: Instant) {
+    mutating func end(_ result: Comparison.Result, at now: MonotonicTime) {
         guard let (began, doubt) = running else { return }
         (running, isWanted) = (nil, false)
         notBefore = now + min(max(Self.pauseMin, (now - began) * Self.pauseFactor), Self.pauseMax)

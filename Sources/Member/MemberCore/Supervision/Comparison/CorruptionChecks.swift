@@ -42,7 +42,7 @@ struct CorruptionChecks {
 
     var allowsServing: Bool { !awaitsStartCheck && healing == nil }
 
-    mutating func tick(_ state: MemberState, at now: Instant, into actions: inout [Supervisor.Action]) {
+    mutating func tick(_ state: MemberState, at now: MonotonicTime, into actions: inout [Supervisor.Action]) {
         if state.others.isEmpty { awaitsStartCheck = false }
         if awaitsStartCheck, checks[.start] == nil {
             logger.info(
@@ -66,7 +66,7 @@ struct CorruptionChecks {
     }
 
     mutating func take(
-        _ response: Question.Response?, to question: Question, _ state: MemberState, at now: Instant,
+        _ response: Question.Response?, to question: Question, _ state: MemberState, at now: MonotonicTime,
         into actions: inout [Supervisor.Action]
     ) {
         guard let trigger = question.trigger else {
@@ -104,7 +104,7 @@ struct CorruptionChecks {
     }
 
     private mutating func beginHealingRound(
-        _ state: MemberState, at now: Instant, into actions: inout [Supervisor.Action]
+        _ state: MemberState, at now: MonotonicTime, into actions: inout [Supervisor.Action]
     ) {
         // Where the others are no majority, nothing could tell which side is right.
         guard state.members.canSpare(state.localID) else { return trustState(into: &actions) }
@@ -115,7 +115,7 @@ struct CorruptionChecks {
     }
 
     private mutating func begin(
-        _ comparisons: [Comparison], for trigger: Trigger, _ state: MemberState, at now: Instant,
+        _ comparisons: [Comparison], for trigger: Trigger, _ state: MemberState, at now: MonotonicTime,
         into actions: inout [Supervisor.Action]
     ) {
         checks[trigger] = comparisons
@@ -130,7 +130,7 @@ struct CorruptionChecks {
     }
 
     private mutating func endIfComplete(
-        _ trigger: Trigger, _ state: MemberState, at now: Instant, into actions: inout [Supervisor.Action]
+        _ trigger: Trigger, _ state: MemberState, at now: MonotonicTime, into actions: inout [Supervisor.Action]
     ) {
         guard let comparisons = checks[trigger] else { return }
         let results = comparisons.compactMap(\.result)
@@ -220,7 +220,7 @@ extension CorruptionChecks {
     }
 
     private mutating func endHealingRound(
-        _ results: [Comparison.Result], _ state: MemberState, at now: Instant,
+        _ results: [Comparison.Result], _ state: MemberState, at now: MonotonicTime,
         into actions: inout [Supervisor.Action]
     ) {
         switch healing?.judge(results, voterCount: state.voterCount, at: now) {

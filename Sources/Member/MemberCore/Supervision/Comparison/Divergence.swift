@@ -15,7 +15,7 @@ struct Divergence {
 
     private var schedules: [MemberID: ComparisonSchedule] = [:]
     private var doubt = ComparisonSchedule.Doubt()
-    private var lastEtcd: Instant?
+    private var lastEtcd: MonotonicTime?
     /// The members that have run etcd since the start of this one, and so have its results.
     private var etcdMembers: Set<MemberID> = []
     private let logger: Logger
@@ -30,7 +30,7 @@ struct Divergence {
 
     /// Returns the comparisons to begin now. `compared` has to be called for each of them.
     mutating func tick(
-        _ state: MemberState, at now: Instant, into actions: inout [Supervisor.Action]
+        _ state: MemberState, at now: MonotonicTime, into actions: inout [Supervisor.Action]
     ) -> [Comparison] {
         let compatibility = state.compatibility
         if compatibility.meetsEtcd || compatibility.hasEtcd && lastEtcd == nil { lastEtcd = now }
@@ -56,7 +56,7 @@ struct Divergence {
         return due
     }
 
-    mutating func compared(_ id: MemberID, _ result: Comparison.Result, at now: Instant) {
+    mutating func compared(_ id: MemberID, _ result: Comparison.Result, at now: MonotonicTime) {
         schedules[id]?.end(result, at: now)
         guard case .different = result, schedules[id]?.isSuspect == true else { return }
         for other in schedules.keys { schedules[other]?.isWanted = true }

@@ -10,11 +10,11 @@ struct HealingRounds {
     private var unknownCount = 0
     /// Whether a majority differed in the last round, which the next one has to confirm.
     private var isSuspect = false
-    private var lastEnd: Instant?
+    private var lastEnd: MonotonicTime?
 
-    func isDue(at now: Instant) -> Bool { lastEnd.map { now - $0 >= Self.pause } ?? true }
+    func isDue(at now: MonotonicTime) -> Bool { lastEnd.map { now - $0 >= Self.pause } ?? true }
 
-    mutating func judge(_ results: [Comparison.Result], voterCount: Int, at now: Instant) -> Verdict {
+    mutating func judge(_ results: [Comparison.Result], voterCount: Int, at now: MonotonicTime) -> Verdict {
         lastEnd = now
         let (differences, agreeing) = (results.compactMap(\.difference), results.count(where: \.agrees))
         let isOutvoted = differences.count > voterCount / 2
