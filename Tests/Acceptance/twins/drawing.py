@@ -10,6 +10,7 @@ KINDS = {
     "evict": 1, "defragment": 1, "transfer": 1, "replace": 1,
 }
 AMOUNTS = {"slow": (0.02, 0.1, 0.6), "thin": (4, 12, 30), "shrink": (150, 200, 400)}
+SHORT_VOLUME = 640
 # The chance that a story ends with damage, and the amounts of each kind.
 DAMAGE_SHARE = 0.4
 DAMAGES = {
@@ -55,7 +56,7 @@ def draw_setup(chance: Chance) -> Setup:
         has_tls=chance.happens(0.25),
         has_users=chance.happens(0.3),
         has_wal_dir=chance.happens(0.2),
-        volume_mebibytes=chance.choice((640, 1024, 4096)),
+        volume_mebibytes=chance.choice((SHORT_VOLUME, 1024, 4096)),
         retention_seconds=chance.choice((None, None, 1, 1, 5)),
         round_trip_milliseconds=chance.choice((0, 0, 0, 2, 10, 30)))
 
@@ -105,6 +106,9 @@ def draw_damage(chance: Chance, setup: Setup, incidents: list[Incident]) -> list
     """One member gets it behind all other incidents, because healing needs every voter, and three of them."""
     ours = [each for each in setup.members if each not in setup.of_etcd]
     if not chance.happens(DAMAGE_SHARE) or any(each.kind == "replace" for each in incidents):
+        return []
+    # A short volume keeps no spare, so without peers to heal from the damage stays (`no_spare_test.py`).
+    if setup.size < 3 and setup.volume_mebibytes == SHORT_VOLUME:
         return []
     kind = chance.choice(OF_DATABASE + OF_WAL if setup.size >= 3 else OF_DATABASE)
     return [Incident(
