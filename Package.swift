@@ -283,8 +283,15 @@ subject(
                 "Telemetry", "Time", logging,
             ]),
         module(
+            "Drivers",
+            [
+                "MemberCore", "Services", "Replication", "Raft", "Store", "MVCC", "Backend", "Net", "Pacing",
+                "Scheduling",
+            ]),
+        module(
             "Server",
             [
+                "Drivers",
                 "Pacing", "MemberCore", "Archive", "FileOwner", "Scheduling", "Doctor", "EtcdClient", "Undo",
                 "Services", "Peers", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
                 "HTTP", "TLS", "Gateway", "Profiling", "Tracing", "DaemonConfiguration", "Console",
@@ -295,7 +302,7 @@ subject(
             [
                 "Pacing", "MemberCore", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC",
                 "Backend", "EtcdAPI", "Wire", "Telemetry", "Archive", "Services", "HTTP", "Net", "Scheduling",
-                logging, heap,
+                "Drivers", logging, heap,
             ]),
         tests("DaemonConfigurationTests", ["DaemonConfiguration", "GoFlags", "Net", "Telemetry", "Wire"]),
         tests(
@@ -307,7 +314,7 @@ subject(
         tests(
             "ServerTests",
             [
-                "MemberCore",
+                "MemberCore", "Drivers",
                 "Server", "Services", "HTTP", "Telemetry", "Journal", "Raft", "Replication", "Store", "MVCC",
                 "Backend", "EtcdAPI", "Net", "Simulation", "DaemonConfiguration", logging,
             ]),

@@ -1,5 +1,6 @@
 import Journal
 import Raft
+import Replication
 import Store
 
 extension MembershipChange {

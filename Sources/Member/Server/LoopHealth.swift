@@ -1,6 +1,8 @@
+import Drivers
 import MemberCore
 import Net
 import Raft
+import Replication
 import Services
 import Store
 import Telemetry

@@ -1,7 +1,8 @@
 import Backend
-import Console
 import CPlatform
+import Console
 import DaemonConfiguration
+import Drivers
 import EtcdAPI
 import Gateway
 import HTTP
@@ -68,9 +69,9 @@ struct LoopSetup: Sendable {
                 sockets.metrics,
                 Acceptors(loop, security.web?.identity, "client", telemetry.logger))
             let thread = LoopThread(
-                index: index, loop: loop, services: services, link: links.engine,
-                inbox: links.switchboard.loops[index], grace: configuration.requestTimeout,
-                listeners: listeners, open: { open(loop, services, listeners, health) })
+                loop: loop, driver: LoopDriver(services, index: index, link: links.engine),
+                grace: configuration.requestTimeout, listeners: listeners,
+                open: { open(loop, services, listeners, health) })
             thread.run()
         } catch {
             telemetry.fatal(

@@ -26,7 +26,7 @@ extension Cluster {
         trace.event(now, 10, place, message.from.rawValue ^ message.term.rawValue << 32)
         trace.detail(now, message)
         running.readChecker.noteArrival(of: message, voterCount: running.replica.configuration.voters.count)
-        members[place].tell(.message(message), in: running)
+        members[place].receive(message, running)
         return true
     }
 

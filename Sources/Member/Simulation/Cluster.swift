@@ -1,6 +1,8 @@
+import Drivers
 import HTTP
 import MVCC
 import MemberCore
+import Net
 import Raft
 import Replication
 import Services
@@ -215,6 +217,7 @@ final class Cluster {
 
     /// Handles events until the condition holds or the run is over.
     func advance(until holds: () -> Bool) {
+        for member in members { member.followEvent() }
         while referee.violation == nil, !holds(), let (at, event) = queue.next() {
             if at > end || hasLostWrites { break }
             (now, referee.now) = (at, at)
@@ -224,6 +227,7 @@ final class Cluster {
             } else if take(event) {
                 events += 1
             }
+            for member in members { member.followEvent() }
         }
     }
 
@@ -241,34 +245,21 @@ final class Cluster {
             guard let (member, running) = living(boot) else { return false }
             trace.event(now, 1, boot.member, running.replica.status.term.rawValue)
             member.tick(running)
-        case .turn(let boot):
+        case .ring(let boot, let thread):
+            guard let (_, running) = living(boot) else { return false }
+            running.bells[thread.rawValue].ring()
+        case .wake(let boot, let thread):
             guard let (member, running) = living(boot) else { return false }
-            running.isTurnPlanned = false
-            member.decide(running)
+            member.run(thread, running)
+            trace.event(now, 3, boot.member, running.published.rawValue << 4 | UInt64(thread.rawValue))
         case .written(let boot):
             guard let (member, running) = living(boot) else { return false }
-            trace.event(now, 2, boot.member, UInt64(running.journaling.count))
+            trace.event(now, 2, boot.member, running.synced?.rawValue ?? 0)
             member.finishWrite(running)
-        case .apply(let boot):
-            guard let (member, running) = living(boot) else { return false }
-            if let end = member.endOfHang(.apply) {
-                queue.add(event, at: end)
-                return false
-            }
-            member.wakeApply(running)
-            trace.event(now, 3, boot.member, running.machine.consistentIndex.rawValue)
         case .flush(let boot):
             guard let (member, running) = living(boot) else { return false }
             trace.event(now, 4, boot.member, UInt64(running.keyspace.currentRevision))
             if let next = running.nextFlush, next <= now { member.stepFlush(running) }
-        case .pass(let boot):
-            guard let (member, running) = living(boot) else { return false }
-            if let end = member.endOfHang(.expiry) {
-                queue.add(event, at: end)
-                return false
-            }
-            trace.event(now, 7, boot.member, 0)
-            running.loop.pass(running)
         case .transfer(let connection): connection.transfer()
         default: return takeRare(event)
         }
@@ -277,10 +268,6 @@ final class Cluster {
 
     private func takeRare(_ event: Event) -> Bool {
         switch event {
-        case .snapshot(let boot):
-            guard let (member, running) = living(boot) else { return false }
-            trace.event(now, 5, boot.member, 0)
-            member.minister(running)
         case .snapshotDrafted(let boot):
             guard let (member, running) = living(boot) else { return false }
             trace.event(now, 14, boot.member, 0)
@@ -291,18 +278,15 @@ final class Cluster {
             member.tell(.proposeWhileLeading(term, [entry]), in: running)
         case .worked(let boot, let answer):
             guard let (_, running) = living(boot) else { return false }
-            running.loop.tell(.answered(answer))
+            running.switchboard.tellLoops(answer)
         case .archive(let boot):
             guard let (member, running) = living(boot) else { return false }
             member.writeArchive(running)
-        case .catchUp(let boot, let request):
-            guard let (member, running) = living(boot) else { return false }
-            member.readWAL(request, running)
         case .snapshotArrives(let stream): return deliver(stream)
         case .snapshotSent(let boot, let to, let hasArrived):
-            guard let (member, running) = living(boot) else { return false }
+            guard let (_, running) = living(boot) else { return false }
             trace.event(now, 8, boot.member, hasArrived ? 1 : 0)
-            member.snapshotSent(to: to, hasArrived: hasArrived, running)
+            running.switchboard.snapshotSent(to: to, hasArrived: hasArrived)
         case .callEnds(let call): return call.finish()
         case .carelessClientActs(let client): carelessClients[client].act(in: self)
         case .scriptedClientActs(let client): client.act()

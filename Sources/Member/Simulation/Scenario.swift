@@ -52,6 +52,8 @@ struct Scenario {
     var applyTime: UInt64
     /// The time that a turn of the replica takes. Events that come meanwhile wait for the next one.
     var turnTime: UInt64
+    /// How often a guest finds a worker taken. With 1000 every worker stays on its own thread.
+    var takenPermille: Int { [0, 100, 1000, 500, 20][Int(seed % 5)] }
     var flushInterval: UInt64
     /// The longest time for writing a snapshot file, and for sending one to another member.
     var snapshotTime: UInt64

@@ -61,7 +61,7 @@ import Synchronization
     }
 
     /// Says that an event loop is about to sleep in epoll; false when it was rung and must not.
-    func beginSleep() -> Bool { fallAsleep(as: State.polling) }
+    package func beginSleep() -> Bool { fallAsleep(as: State.polling) }
 
     private func fallAsleep(as asleep: UInt32) -> Bool {
         state.compareExchange(expected: State.awake, desired: asleep, ordering: .acquiringAndReleasing)
@@ -69,7 +69,7 @@ import Synchronization
     }
 
     /// Says that the owner is awake; true when it was rung since it last was.
-    func endSleep() -> Bool {
+    package func endSleep() -> Bool {
         state.exchange(State.awake, ordering: .acquiringAndReleasing) == State.rung
     }
 

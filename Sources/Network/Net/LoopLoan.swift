@@ -20,7 +20,7 @@ package final class LoopLoan: @unchecked Sendable {
     /// This is also the word of the futex.
     private let state = Atomic<UInt32>(State.owned)
     /// Set by `EventLoop.lend`.
-    var visit: () -> Void = {}
+    package var visit: () -> Void = {}
 
     package init() {}
 
@@ -36,9 +36,9 @@ package final class LoopLoan: @unchecked Sendable {
     }
 
     /// The owner does not touch the loop from now until `reclaim` has returned.
-    func offer() { state.store(State.free, ordering: .releasing) }
+    package func offer() { state.store(State.free, ordering: .releasing) }
 
-    func reclaim() {
+    package func reclaim() {
         while !move(from: State.free, to: State.owned) {
             guard move(from: State.lent, to: State.awaited) else { continue }
             while state.load(ordering: .acquiring) == State.awaited {

@@ -4,6 +4,7 @@ import Journal
 import Logging
 import Net
 import Raft
+import Store
 import TLS
 import Telemetry
 import Transfer

@@ -41,7 +41,7 @@ package struct ServicesLimits: Sendable {
 
     /// 5 s for the queue and the disk, and time for two elections. It is a sum, because a
     /// product of a Duration is made by unspecialized code, for every read round.
-    var requestTimeout: Duration { .seconds(5) + electionTimeout + electionTimeout }
+    package var requestTimeout: Duration { .seconds(5) + electionTimeout + electionTimeout }
 
     /// A watch response of at least this many bytes is split where the watcher allowed it: what gRPC
     /// clients accept in one message, --max-request-bytes and 512 KiB.

@@ -10,7 +10,9 @@ import Testing
         var writing: (end: Int, count: Int)?
         var done = 0
         for time in stride(from: 0, to: 10_000_000, by: 50) {
-            let (now, waiting) = (MonotonicTime(nanoseconds: Int64(time) * 1000), arrivals.count { $0 <= time })
+            let (now, waiting) = (
+                MonotonicTime(nanoseconds: Int64(time) * 1000), arrivals.count { $0 <= time }
+            )
             if let (end, count) = writing, time >= end {
                 group.synced(waiting: waiting, at: now)
                 arrivals += repeatElement(time + roundTrip, count: count)

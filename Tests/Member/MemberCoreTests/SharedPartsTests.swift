@@ -3,6 +3,7 @@ import Glibc
 import Journal
 import MVCC
 import Raft
+import Replication
 import Simulation
 import TestSupport
 import Testing

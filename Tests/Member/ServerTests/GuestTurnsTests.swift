@@ -6,6 +6,7 @@ import Store
 import Testing
 
 @testable import Backend
+@testable import Drivers
 @testable import MVCC
 @testable import Server
 

@@ -1,6 +1,7 @@
 import HTTP
 import MemberCore
 import Raft
+import Replication
 import Services
 import Store
 import Testing

@@ -14,6 +14,7 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import Drivers
 @testable import MVCC
 @testable import Server
 

@@ -1,3 +1,4 @@
+import Drivers
 import Net
 import Scheduling
 import Services

@@ -1,6 +1,7 @@
 import HTTP
 import Net
 import Raft
+import Store
 import Telemetry
 import TestSupport
 import Testing

@@ -1,5 +1,7 @@
 import EtcdAPI
 import FoundationEssentials
+import Raft
+import Replication
 import Store
 import SwiftProtobuf
 import Testing

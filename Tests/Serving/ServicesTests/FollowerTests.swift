@@ -1,6 +1,7 @@
 import EtcdAPI
 import Net
 import Raft
+import Replication
 import Store
 import SwiftProtobuf
 import Synchronization

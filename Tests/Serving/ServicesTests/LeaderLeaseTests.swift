@@ -1,5 +1,6 @@
 import EtcdAPI
 import Raft
+import Replication
 import Store
 import SwiftProtobuf
 import Synchronization

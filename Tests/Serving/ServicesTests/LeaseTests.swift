@@ -1,6 +1,7 @@
 import EtcdAPI
 import FoundationEssentials
 import Raft
+import Replication
 import SwiftProtobuf
 import Synchronization
 import Testing

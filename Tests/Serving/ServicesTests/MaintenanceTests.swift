@@ -1,5 +1,6 @@
 import EtcdAPI
 import FoundationEssentials
+import Replication
 import Scheduling
 import SwiftProtobuf
 import Testing

@@ -62,7 +62,8 @@ struct Departure {
 
     /// Judges a round that has begun while `needsReports` was true.
     mutating func endRound(
-        _ reports: PeerReports, _ state: MemberState, at now: MonotonicTime, into actions: inout [Supervisor.Action]
+        _ reports: PeerReports, _ state: MemberState, at now: MonotonicTime,
+        into actions: inout [Supervisor.Action]
     ) {
         invariant(stage != .gathering, "A stop is judged before the other members can know of it.")
         guard stage != .granted, let plan = plan(state) else { return }

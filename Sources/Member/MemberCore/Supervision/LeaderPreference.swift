@@ -67,7 +67,8 @@ struct LeaderPreference {
     }
 
     mutating func endRound(
-        _ reports: PeerReports, _ state: MemberState, at now: MonotonicTime, into actions: inout [Supervisor.Action]
+        _ reports: PeerReports, _ state: MemberState, at now: MonotonicTime,
+        into actions: inout [Supervisor.Action]
     ) {
         guard exchange(&needsReports, with: false), !pinsLeader(state, at: now),
             let leader = state.leadingPeer, leader.id == lastSeen.leader,

@@ -1,6 +1,7 @@
 import Backend
 import MVCC
 import Raft
+import Replication
 import Store
 
 /// What a running member knows without asking a peer. The driver of the `Supervisor` fills it anew for every

@@ -59,7 +59,8 @@ struct Reclaiming {
     }
 
     mutating func endRound(
-        _ reports: PeerReports, _ state: MemberState, at now: MonotonicTime, into actions: inout [Supervisor.Action]
+        _ reports: PeerReports, _ state: MemberState, at now: MonotonicTime,
+        into actions: inout [Supervisor.Action]
     ) {
         guard case .asking(let claims) = stage else { return }
         let peers = state.others.filter(\.isStarted).map { (id: $0.id, report: reports[$0.peerURLs]) }

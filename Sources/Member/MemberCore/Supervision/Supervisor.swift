@@ -2,6 +2,7 @@ import Invariants
 import Logging
 import MVCC
 import Raft
+import Replication
 import Store
 import Telemetry
 
@@ -180,8 +181,9 @@ package struct Supervisor {
         return reconfiguration.isAsked(at: now) ? .successorOfLeader : .invitation
     }
 
-    private mutating func beginRoundIfDue(_ state: MemberState, at now: MonotonicTime, into actions: inout [Action])
-    {
+    private mutating func beginRoundIfDue(
+        _ state: MemberState, at now: MonotonicTime, into actions: inout [Action]
+    ) {
         let purpose = purpose(state, at: now)
         let machines = reconfiguration.machines(state, at: now)
         let members: [ClusterMember] =
@@ -202,7 +204,8 @@ package struct Supervisor {
             .probe(urls, asksVersions: needsVersions(state), confirmsLeader: purpose == .departure))
     }
 
-    private mutating func endRound(_ state: MemberState, at now: MonotonicTime, into actions: inout [Action]) {
+    private mutating func endRound(_ state: MemberState, at now: MonotonicTime, into actions: inout [Action])
+    {
         invariant(round != nil, "Reports have come although no round of probes was under way.")
         if let leader = state.leadingPeer, reports[leader.peerURLs].succeeds(leader) {
             actions.append(.askForLeadership)

@@ -73,7 +73,8 @@ struct CommitNotices {
         for place in followers.indices { releaseDurable(at: place, into: &messages, at: now) }
     }
 
-    private mutating func releaseDurable(at place: Int, into messages: inout [Message], at now: MonotonicTime) {
+    private mutating func releaseDurable(at place: Int, into messages: inout [Message], at now: MonotonicTime)
+    {
         guard let (message, end) = followers[place].heldDurable, let index = message.remarks.durable else {
             return
         }

@@ -1,4 +1,5 @@
 import Archive
+import Drivers
 import Glibc
 import Journal
 import Logging

@@ -2,6 +2,7 @@ import EtcdAPI
 import Journal
 import Logging
 import Raft
+import Replication
 import Store
 
 /// Logs the events of the state machine that concern the cluster, in the words of etcd.

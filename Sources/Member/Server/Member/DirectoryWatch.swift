@@ -4,6 +4,7 @@ import Logging
 import MemberCore
 import Net
 import Raft
+import Replication
 import Store
 
 /// Notices when the folders of a running member are deleted, moved or replaced. Its open files would go on

@@ -1,3 +1,4 @@
+import Drivers
 import Glibc
 import Journal
 import Logging

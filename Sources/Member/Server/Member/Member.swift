@@ -1,5 +1,6 @@
 import Backend
 import DaemonConfiguration
+import Drivers
 import HTTP
 import Invariants
 import Journal
@@ -141,10 +142,10 @@ final class Member: Sendable {
                     settings, replica: replica, lessor: store.lessor,
                     status: links.status, pacer: links.backlogs.pacer, logger: telemetry.logger,
                     lateHeartbeats: telemetry.metrics.proposals.heartbeatSendFailures, at: .now()),
-                switchboard: links.switchboard, fail: fail))
+                switchboard: links.switchboard, fail: { fail($0) }))
         try threads.start("journal") { [links] in
-            JournalThread(switchboard: links.switchboard, guests: links.guests, fail: fail).run(
-                journaler.take())
+            var driver = JournalDriver(journaler.take(), switchboard: links.switchboard, guests: links.guests)
+            do throws(MemberFailure) { try driver.run() } catch { fail(error) }
         }
         let applyWorker = try startApplying(settings, state: state, environment: environment, fail: fail)
         links.guests.connect(GuestTurns.Workers(replica: replicaWorker, apply: applyWorker))
@@ -164,10 +165,9 @@ final class Member: Sendable {
         }
         try startWorkers()
         try threads.start("scrub") { [scrubber] in scrubber.run() }
-        let replicaThread = ReplicaThread(
-            worker: replicaWorker, bell: links.switchboard.replicaBell,
-            tickInterval: configuration.consensus.heartbeatInterval)
-        try threads.start("replica") { replicaThread.run() }
+        try threads.start("replica") { [bell = links.switchboard.replicaBell] in
+            ReplicaDriver.run(replicaWorker, bell: bell, tickInterval: settings.heartbeatInterval)
+        }
         try startRenewal()
         if let tracer = telemetry.tracer {
             try threads.start("traces") { [telemetry] in tracer.export(telemetry.logger) }
@@ -178,8 +178,8 @@ final class Member: Sendable {
         try threads.start("catch-up") { [directory, links, telemetry] in
             let worker = CatchUpWorker(
                 directory: directory.wal, metadata: metadata, disk: links.disk, logger: telemetry.logger)
-            var thread = CatchUpThread(worker: worker, switchboard: links.switchboard)
-            thread.run()
+            var driver = CatchUpDriver(worker, switchboard: links.switchboard)
+            driver.run()
         }
     }
 
@@ -320,22 +320,20 @@ final class Member: Sendable {
         let machine = StateMachine(
             store, state, boot: links.boot,
             compacted: { [links] revision in links.switchboard.tellLoops(.compacted(through: revision)) })
+        let metrics = ApplyMetrics(
+            telemetry.metrics, telemetry.applied,
+            warningDuration: configuration.diagnostics.warningApplyDuration,
+            logger: telemetry.logger, switchboard: links.switchboard)
+        let log = StateLog(localID: localID, clusterID: store.membership.clusterID, logger: telemetry.logger)
+        let applyLog = ApplyLog(status: links.status, metrics: metrics, log: log, archive: archive)
         let worker = SharedWorker(
             ApplyDriver(
                 ApplyWorker(
                     settings, machine: machine, status: links.status, backlogs: links.backlogs,
                     snapshots: SnapshotDirectory(directory.snapshots, disk: SystemDisk(sparesCache: true)),
                     loaded: links.loadedSnapshot),
-                switchboard: links.switchboard, status: links.status, fail: fail,
-                metrics: ApplyMetrics(
-                    telemetry.metrics, telemetry.applied,
-                    warningDuration: configuration.diagnostics.warningApplyDuration,
-                    logger: telemetry.logger, switchboard: links.switchboard),
-                log: StateLog(
-                    localID: localID, clusterID: store.membership.clusterID, logger: telemetry.logger),
-                archive: archive))
-        let thread = ApplyThread(worker: worker, switchboard: links.switchboard, backlogs: links.backlogs)
-        try threads.start("apply") { thread.run() }
+                switchboard: links.switchboard, observer: applyLog, fail: { fail($0) }))
+        try threads.start("apply") { [links] in ApplyDriver.run(worker, links.switchboard, links.backlogs) }
         return worker
     }
 

@@ -1,4 +1,5 @@
 import Backend
+import Drivers
 import Journal
 import MVCC
 import MemberCore
@@ -31,8 +32,11 @@ struct MemberLinks: Sendable {
         status = MemberStatus(loopCount: loopCount)
         switchboard = try Switchboard(
             loopCount: loopCount, passwordThreads: Processors.passwordThreads,
-            flushDemand: FlushDemand(keyspace: store.keyspace, policy: flushing, membership: store.membership)
-        )
+            flushDemand: FlushDemand(
+                keyspace: store.keyspace, policy: flushing, membership: store.membership),
+            in: Surroundings(
+                now: { .now() },
+                isDatabaseCold: { [keyspace = store.keyspace] in keyspace.environment.cache.isCold }))
         backlogs = Backlogs(pacer, keyspace: store.keyspace, status: status)
         (disk, cachedDisk) = (SystemDisk(pacer: pacer, sparesCache: true), SystemDisk(pacer: pacer))
         loadedSnapshot = LoadedSnapshot(compression: store.keyspace.environment.compression)

@@ -1,3 +1,4 @@
+import Drivers
 import EtcdAPI
 import Logging
 import Net

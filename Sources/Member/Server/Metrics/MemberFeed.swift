@@ -1,5 +1,6 @@
 import Backend
 import DaemonConfiguration
+import Drivers
 import EtcdAPI
 import HTTP
 import Journal

@@ -6,6 +6,7 @@ import MemberCore
 import Net
 import Peers
 import Raft
+import Replication
 import Scheduling
 import Services
 import Store

@@ -1,10 +1,12 @@
 import DaemonConfiguration
+import Drivers
 import MemberCore
 import Net
 import Peers
 import Raft
 import Replication
 import Services
+import Store
 
 /// Shortens the wait for an election when waiting longer would not help. It skips all but two ticks of the
 /// election timeout, so that a leader that is alive is still heard first.

@@ -1,9 +1,11 @@
+import Drivers
 import HTTP
 import Logging
 import MemberCore
 import Net
 import Peers
 import Raft
+import Replication
 import Services
 import Store
 

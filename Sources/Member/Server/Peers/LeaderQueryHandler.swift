@@ -1,4 +1,5 @@
 import DaemonConfiguration
+import Drivers
 import EtcdAPI
 import HTTP
 import MemberCore

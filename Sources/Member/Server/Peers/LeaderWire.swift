@@ -1,7 +1,9 @@
 import EtcdAPI
 import FoundationEssentials
 import HTTP
+import MemberCore
 import Raft
+import Replication
 import Services
 import Store
 import SwiftProtobuf

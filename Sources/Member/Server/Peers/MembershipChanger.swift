@@ -1,3 +1,4 @@
+import Drivers
 import HTTP
 import MemberCore
 import Net

@@ -1,3 +1,4 @@
+import Drivers
 import MemberCore
 import Net
 import Pacing
@@ -85,11 +86,7 @@ final class PeerMail: PeerHost {
     }
 
     private func keepAlarm() {
-        if let time = switchboard.replicaAlarm.time, time <= loop.now {
-            switchboard.replicaAlarm.clear()
-            if !guests.turnReplica(as: .peers) { switchboard.replicaBell.ring() }
-        }
-        let time = switchboard.replicaAlarm.time
+        let time = guests.keepAlarm(at: loop.now)
         if time == alarm?.time { return }
         if let alarm { loop.cancel(alarm.timer) }
         // The timer only begins a pass.

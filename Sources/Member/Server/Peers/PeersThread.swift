@@ -1,4 +1,5 @@
 import DaemonConfiguration
+import Drivers
 import HTTP
 import Journal
 import Logging

@@ -1,4 +1,5 @@
 import DaemonConfiguration
+import Drivers
 import Journal
 import Logging
 import MemberCore

@@ -1,3 +1,4 @@
+import Drivers
 import EtcdAPI
 import MemberCore
 import Net

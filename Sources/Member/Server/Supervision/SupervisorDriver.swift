@@ -1,5 +1,6 @@
 import Backend
 import DaemonConfiguration
+import Drivers
 import EtcdAPI
 import HTTP
 import Journal
@@ -9,6 +10,7 @@ import MemberCore
 import Net
 import Peers
 import Raft
+import Replication
 import Services
 import Store
 import Telemetry

@@ -1,5 +1,5 @@
+import Drivers
 import HTTP
-import MVCC
 import MemberCore
 import Net
 import Services
@@ -7,14 +7,10 @@ import Services
 /// One event loop with its gRPC services and its listeners; everything here is on its thread.
 final class LoopThread {
     let listeners: LoopListeners
-    private let index: Int
     private let loop: EventLoop
-    private let services: LoopServices
-    private let link: EngineLink
-    private let inbox: Mailbox<LoopInput>
+    private let driver: LoopDriver
     private let grace: Duration
     private let open: () -> Void
-    private var batch: [LoopInput] = []
     private var phase = Phase.serving
 
     private enum Phase {
@@ -40,15 +36,11 @@ final class LoopThread {
     /// `open` makes the client listeners when the member begins to serve; `grace` bounds how long requests
     /// in flight may take to finish when it stops.
     init(
-        index: Int, loop: EventLoop, services: LoopServices, link: EngineLink, inbox: Mailbox<LoopInput>,
-        grace: Duration, listeners: LoopListeners,
+        loop: EventLoop, driver: LoopDriver, grace: Duration, listeners: LoopListeners,
         open: @escaping () -> Void
     ) {
-        self.index = index
         self.loop = loop
-        self.services = services
-        self.link = link
-        self.inbox = inbox
+        self.driver = driver
         self.grace = grace
         self.listeners = listeners
         self.open = open
@@ -56,17 +48,16 @@ final class LoopThread {
 
     /// Runs until the member stops and all calls have ended.
     func run() {
-        services.clients?.loop = loop
-        loop.onWake { [unowned self] in drainInbox() }
-        loop.atEndOfPass { [unowned self] in endPass() }
-        services.onMoreWork { [unowned self] in loop.doorbell.ring() }
+        driver.services.clients?.loop = loop
+        loop.onWake { [unowned self] in driver.takeMail(other: handle) }
+        loop.atEndOfPass { [driver] in driver.endPass() }
         tick()
         loop.run()
     }
 
     private func tick() {
-        services.tick(now: loop.now)
-        link.beat(loop: index)
+        driver.tick(at: loop.now)
+        let services = driver.services
         var interval = Self.endingTickInterval
         switch phase {
         case .serving: interval = Self.tickInterval
@@ -84,37 +75,9 @@ final class LoopThread {
         loop.schedule(after: interval) { [unowned self] in tick() }
     }
 
-    private func endPass() {
-        var hasMore = services.endOfPass()
-        // An answer may lead to a new request, such as the next step of a Lock. It belongs to this pass, too.
-        while case let readable = link.endOfPass(loop: index), !readable.isEmpty {
-            services.readable(readable)
-            hasMore = services.endOfPass() || hasMore
-        }
-        // Lagging watchers or long reads have more to read: the next pass begins at once.
-        if hasMore { loop.doorbell.ring() }
-    }
-
-    private func drainInbox() {
-        let applied = link.guests.applyLeft(for: index)
-        inbox.drain(into: &batch)
-        for input in batch { handle(input) }
-        batch.removeAll(keepingCapacity: true)
-        if let applied { handle(applied) }
-        services.publishCountersIfDue()
-    }
-
-    private func handle(_ batch: AppliedBatch) {
-        if !batch.replies.isEmpty { services.replies(batch.replies, applied: batch.applied) }
-        if let revision = batch.visible { services.visible(revision) }
-        if !batch.readable.isEmpty { services.readable(batch.readable) }
-    }
-
     private func handle(_ input: LoopInput) {
         switch input {
-        case .applied(let batch): handle(batch)
-        case .answered(let answer): services.handle(answer)
-        case .restored: break
+        case .applied, .answered, .restored: break
         case .serve: open()
         case .drain:
             listeners.drain(grace: grace + Self.closingTime)

@@ -1,3 +1,4 @@
+import Drivers
 import Journal
 import MVCC
 import MemberCore

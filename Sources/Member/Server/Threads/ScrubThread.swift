@@ -1,10 +1,12 @@
 import Backend
 import DaemonConfiguration
+import Drivers
 import Journal
 import Logging
 import MemberCore
 import Net
 import Pacing
+import Replication
 import Services
 import Store
 import Synchronization

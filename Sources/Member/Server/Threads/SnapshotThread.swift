@@ -1,4 +1,5 @@
 import Backend
+import Drivers
 import Glibc
 import Journal
 import MVCC

@@ -4,6 +4,7 @@ import Logging
 import MemberCore
 import Net
 import Pacing
+import Replication
 import Services
 import Synchronization
 

@@ -75,7 +75,7 @@ struct BacklogChecker {
     /// The WAL has what was applied since the checkpoint before the last, and what is not applied. A snapshot
     /// file is given up before it holds more back than its own size and 128 units.
     private mutating func checkWAL(of member: Member, _ running: Running) {
-        if !running.replicaWorker.claims.indexes.isEmpty { lastClaim[member.place] = cluster.now }
+        if !running.claims.indexes.isEmpty { lastClaim[member.place] = cluster.now }
         guard scenario.bottleneck != .absence, cluster.now - (lastClaim[member.place] ?? .start) > 500_000
         else { return }
         let segments = member.disk.files(in: member.directory.wal).count { $0.hasSuffix(".wal") }

@@ -28,7 +28,7 @@ struct CatchUpChecker {
 
     /// What is wrong when all members have applied every entry, or nil.
     func verdictAtRest(of members: [Member]) -> String? {
-        members.first { $0.running?.replicaWorker.claims.indexes.isEmpty == false }
+        members.first { $0.running?.claims.indexes.isEmpty == false }
             .map { "member \($0.place) keeps segments that no member needs" }
     }
 }

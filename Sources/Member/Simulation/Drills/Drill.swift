@@ -2,6 +2,7 @@ import Journal
 import MemberCore
 import Net
 import Raft
+import Replication
 import Services
 import Store
 import Transfer
@@ -264,7 +265,7 @@ extension Member {
         let check = MembershipGuard(
             members: running.membership.members, local: id,
             rules: MembershipRules(isStrict: true, learnersMax: .max),
-            active: Dictionary(uniqueKeysWithValues: active), now: loopTime)
+            active: Dictionary(uniqueKeysWithValues: active), now: now)
         return check.judge(change) == .propose(change)
     }
 

@@ -7,14 +7,14 @@ extension Event {
     /// again.
     func target(in cluster: Cluster) -> Int? {
         switch self {
-        case .tick(let boot), .turn(let boot), .written(let boot), .apply(let boot), .flush(let boot),
-            .snapshot(let boot), .snapshotDrafted(let boot), .snapshotSent(let boot, _, _),
-            .expire(let boot, _, _), .pass(let boot), .leave(let boot),
+        case .tick(let boot), .ring(let boot, _), .wake(let boot, _), .written(let boot), .flush(let boot),
+            .snapshotDrafted(let boot), .snapshotSent(let boot, _, _),
+            .expire(let boot, _, _), .leave(let boot),
             .stop(let boot, _), .archive(let boot):
             boot.member
         case .message(let message): cluster.member(message.to)?.place
         case .snapshotArrives(let stream): cluster.member(stream.message.to)?.place
-        case .worked(let boot, _), .catchUp(let boot, _): boot.member
+        case .worked(let boot, _): boot.member
         case .transfer, .carelessClientActs, .scriptedClientActs: nil
         case .callEnds, .clientActs, .clientLooks, .watcherActs, .torment, .chase, .operatorActs, .crash,
             .start, .damage, .leaderHangs, .leaderHung, .phase, .administratorActs:

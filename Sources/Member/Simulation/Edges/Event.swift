@@ -14,8 +14,10 @@ struct BootID: Equatable {
 enum Event {
     /// A heartbeat interval has passed on the member's own clock.
     case tick(BootID)
-    /// The replica handles everything that has come since its last turn.
-    case turn(BootID)
+    /// A timer of that thread rings its doorbell.
+    case ring(BootID, SimulatedThread)
+    /// A thread whose doorbell has rung gets a processor.
+    case wake(BootID, SimulatedThread)
     /// A message reaches the member `message.to`, if that runs and can be reached.
     case message(Message)
     /// A snapshot stream reaches its end.
@@ -24,22 +26,14 @@ enum Event {
     case snapshotSent(BootID, to: MemberID, hasArrived: Bool)
     /// The disk has finished the write of the log.
     case written(BootID)
-    /// The disk has read entries from the WAL for a member that lags.
-    case catchUp(BootID, LogRead)
-    /// The state machine applies what is committed.
-    case apply(BootID)
     /// The flush worker makes a step.
     case flush(BootID)
-    /// The snapshot thread handles everything that has come.
-    case snapshot(BootID)
     /// A `.snap` file is written.
     case snapshotDrafted(BootID)
     /// The revocation of a lease that expired while the member led `term` reaches the replica.
     case expire(BootID, Term, ProposedEntry)
     /// The member writes to its archive.
     case archive(BootID)
-    /// The event loop of the member runs a pass.
-    case pass(BootID)
     /// Another thread of the member has an answer for the event loop.
     case worked(BootID, EngineAnswer)
     /// A client reads from its connection and writes to it.

@@ -29,14 +29,11 @@ extension Member {
         return (timeline, Archiver(settings, timeline: timeline, mayResume: !isForced, on: SystemDisk()))
     }
 
-    /// Has to be called after the apply worker has taken the input.
-    func archive(_ input: ApplyInput, _ running: Running) {
-        switch input {
-        case .committed(let entries, _):
-            running.archive?.timeline.note(Batch(entries, end: moment(running.machine)))
-        case .restore: _ = running.archive?.timeline.skip(to: moment(running.machine))
-        case .readable, .stop: break
-        }
+    /// Has to be called after the apply worker has applied these entries, or a snapshot for nil.
+    func archive(_ entries: [Entry]?) {
+        guard let running, let timeline = running.archive?.timeline else { return }
+        let end = moment(running.machine)
+        if let entries { timeline.note(Batch(entries, end: end)) } else { _ = timeline.skip(to: end) }
     }
 
     func writeArchive(_ running: Running) {

@@ -1,8 +1,10 @@
 import Backend
+import Drivers
 import Invariants
 import Journal
 import Logging
 import MemberCore
+import Net
 import Raft
 import Replication
 import Store
@@ -132,8 +134,7 @@ extension Member {
         chooseProgram(running)
         planFlush(running)
         plan(.tick(boot), in: chance.between(0, tickInterval))
-        drive(running) { () throws(MemberFailure) in
-            try running.replicaWorker.begin(at: now, into: &running.outbox)
-        }
+        running.workers.replica.work { $0.begin() }
+        observe(running)
     }
 }

@@ -1,10 +1,21 @@
+import Drivers
 import MVCC
 import MemberCore
+import Net
 import Pacing
 import Raft
 
 /// Drives the flush worker. A transaction is made at once, and the worker then rests for the time it takes.
 extension Member {
+    func wakeFlush(_ running: Running) {
+        var inputs: [FlushInput] = []
+        running.switchboard.flush.drain(into: &inputs)
+        // Only the snapshot worker sends any here.
+        running.waitingSnapshots += inputs.count
+        if !inputs.isEmpty { running.flushWorker.wantFlush() }
+        planFlush(running)
+    }
+
     /// Wakes the worker, which looks when its next step is due.
     func planFlush(_ running: Running) {
         guard let due = running.flushWorker.due() else { return }

@@ -1,7 +1,9 @@
 import Backend
+import Drivers
 import Journal
 import MVCC
 import MemberCore
+import Net
 import Pacing
 import Raft
 import Replication
@@ -11,21 +13,17 @@ import Transfer
 /// Drives the snapshot worker, and carries snapshot files between members as the daemon's peers thread does.
 extension Member {
     func tell(_ input: SnapshotInput, _ running: Running) {
-        running.snapshotting.append(input)
-        if running.isSnapshotPlanned { return }
-        running.isSnapshotPlanned = true
-        plan(.snapshot(running.boot), in: chance.skewed(0, cluster.scenario.snapshotTime / 10))
+        running.switchboard.deliver(input, to: running.switchboard.snapshot)
     }
 
     /// A turn of the snapshot worker. It has turns while a file is being written, too.
     func minister(_ running: Running) {
-        running.isSnapshotPlanned = false
-        let inputs = running.snapshotting
-        running.snapshotting.removeAll(keepingCapacity: true)
+        var inputs: [SnapshotInput] = []
+        running.switchboard.snapshot.drain(into: &inputs)
         for input in inputs { running.snapshotWorker.take(input, at: now, into: &running.outbox) }
         running.snapshotWorker.endTurn(at: now)
         draft(running)
-        deliver(running)
+        running.switchboard.deliver(&running.outbox)
     }
 
     /// Takes the image for the file that is due. The file is written some time later, so that writes,
@@ -85,7 +83,7 @@ extension Member {
     /// Checks that slow snapshots have left nothing behind when the cluster is at rest: no records that are
     /// held, and no more of the WAL in use than --snapshot-count allows.
     func checkNothingPilesUp(_ running: Running) {
-        guard !running.isDrafting, !running.isSnapshotPlanned else { return }
+        guard !running.isDrafting, !running.isAwake[SimulatedThread.snapshot.rawValue] else { return }
         let holds = running.keyspace.environment.holds
         cluster.referee.expect(holds.count == 0, "member \(place) holds records at rest")
         // One that is due may be on its way to the worker, or wait after a failure.
@@ -116,7 +114,7 @@ extension Member {
         guard let writer = running.draft.take() else {
             running.isDrafting = false
             draft(running)
-            return deliver(running)
+            return running.switchboard.deliver(&running.outbox)
         }
         do {
             let summary = try writer.finish()
@@ -131,7 +129,7 @@ extension Member {
         let rest = running.draftPace.take()?.end(isAwaited: running.snapshotWorker.isAwaited)
         running.draftSteps = []
         plan(.snapshotDrafted(running.boot), in: rest?.delay ?? 0)
-        deliver(running)
+        running.switchboard.deliver(&running.outbox)
     }
 
     /// Sends a snapshot message with the bytes of its file, in etcd's form if either member plays etcd.
@@ -141,7 +139,7 @@ extension Member {
         }
         let isToEtcd = cluster.place(of: message.to).flatMap { cluster.members[$0].etcdVersion } != nil
         guard let (bytes, tree) = try? read(path, forEtcd: isToEtcd || etcdVersion != nil) else {
-            return snapshotSent(to: message.to, hasArrived: false, running)
+            return running.switchboard.snapshotSent(to: message.to, hasArrived: false)
         }
         cluster.note(
             "member \(place) sends \(message.to.hex) the snapshot at \(metadata.id.index.rawValue)"
@@ -188,12 +186,6 @@ extension Member {
         return (bytes, nil)
     }
 
-    /// Reports how a transfer has ended.
-    func snapshotSent(to member: MemberID, hasArrived: Bool, _ running: Running) {
-        tell(.snapshotSent(to: member, hasArrived: hasArrived), in: running)
-        tell(.sent(to: member), running)
-    }
-
     /// Receives a whole transfer. The file is complete, verified and durable before Raft gets the message.
     func receive(_ stream: SnapshotStream, _ running: Running) -> Bool {
         guard stream.metadata.configuration.members.contains(id) else { return false }
@@ -203,7 +195,8 @@ extension Member {
             // The program was swapped after the sender had asked, which has broken the connection.
             guard etcdVersion == nil, (try? store(stream, running)) != nil else { return false }
         }
-        tell(.message(stream.message), in: running)
+        running.durableChecker.noteArrival(of: stream.message)
+        tell(.messages([stream.message]), running)
         if cluster.phase == .wild, !cluster.scenario.isOrderly, chance.happens(150) {
             plan(.crash(running.boot), in: chance.between(0, 20_000))
         }

@@ -1,6 +1,8 @@
 import Archive
+import Drivers
 import Journal
 import MemberCore
+import Net
 import Raft
 import Store
 
@@ -19,11 +21,13 @@ extension Member {
     /// Takes the member down. A write under way is done, torn or not begun.
     func die(_ death: Death) {
         if waiting.take() != nil, death == .powerless { disk = disk.afterCrash(seed: chance.next()) }
+        if let running { observe(running) }
         guard let running else { return }
+        running.recorder.isEnding = true
         if death == .stopped { settle(running) }
         (self.running, lastHistory) = (nil, running.membership.history)
         cluster.note("member \(place) goes down: \(death)")
-        if !running.journaling.isEmpty, chance.happens(700) {
+        if running.journal.next != nil, chance.happens(700) {
             // The write stops at one of its steps, or is finished.
             if chance.happens(700) { disk.arm(.crash(step: disk.steps + chance.below(4))) }
             try? write(running)
@@ -70,16 +74,23 @@ extension Member {
     private func settle(_ running: Running) {
         // If the log cannot be written or closed, it is left as by a crash.
         try? closeWAL(running)
-        apply(running)
+        wakePeers(running)
+        running.workers.apply.work { $0.turn() }
+        observe(running)
         flush(running)
         try? running.archive?.timeline.save()
     }
 
     private func closeWAL(_ running: Running) throws(MemberFailure) {
-        try running.replicaWorker.turn([.stop], at: now, into: &running.outbox)
-        deliver(running)
-        while !running.journaling.isEmpty { try write(running) }
-        try running.journalWorker.end()
+        tell(ReplicaInput.stop, running)
+        running.workers.replica.work { $0.turn(tickLate: nil) }
+        observe(running)
+        running.switchboard.deliver(.stop, to: running.switchboard.journal)
+        while running.journal.next != nil { try write(running) }
+        running.journal.takeMail()
+        while running.journal.next != nil { try write(running) }
+        // The worker has seen `stop`, so this only closes the WAL.
+        try running.journal.run()
         running.status.walClosed()
     }
 }

@@ -1,7 +1,9 @@
 import Backend
+import Drivers
 import Journal
 import MVCC
 import MemberCore
+import Net
 import Pacing
 import Raft
 import Store
@@ -36,7 +38,7 @@ extension Member {
         running.snapshotWorker.look(into: &running.outbox)
         if watch.wantsCheckpoint { cluster.count(.snapshotIsTakenEarly) }
         judgeLowSpace(running)
-        deliver(running)
+        running.switchboard.deliver(&running.outbox)
     }
 
     /// The record of a checkpoint releases the segments before it, so the database must have them already.

@@ -1,5 +1,6 @@
 import Archive
 import Backend
+import Drivers
 import Journal
 import MVCC
 import MemberCore
@@ -7,25 +8,34 @@ import Net
 import Pacing
 import Raft
 import Replication
+import Services
 import Store
 import Telemetry
 import Transfer
 
 /// The memory of a running member, which a crash loses.
 ///
-/// The workers are the daemon's own. Their mailboxes are arrays here, emptied by events.
+/// The workers, their drivers and the mailboxes are the daemon's own.
 final class Running {
     let boot: BootID
     let store: MemberStore
     let status = MemberStatus()
     let backlogs: Backlogs
-    var outbox = Outbox()
+    let switchboard: Switchboard
+    let guests: GuestTurns
+    let workers: GuestTurns.Workers
+    let recorder: Recorder
+    /// The doorbell of each `SimulatedThread`, and whether that runs or waits for a processor.
+    let bells: [Doorbell]
+    var isAwake = SimulatedThread.allCases.map { _ in false }
+    /// Whether guests may send for the peers thread.
+    var lendsPeers = false
+    /// The last time of the replica's alarm for which a timer was set, and when that rings.
+    var alarm: (time: MonotonicTime, due: Moment)?
 
-    var replicaWorker: ReplicaWorker
-    var inbox: [ReplicaInput] = []
-    var isTurnPlanned = false
-    /// The time of the last turn that was planned for what the replica worker holds back.
-    var alarm: MonotonicTime?
+    /// The replica as it was after the turn that the checkers are looking at.
+    var observed: Replica?
+    var beforeTurn: (status: Node.Status, voters: [MemberID])
     var leads = false
     /// For the last term that it has won.
     var leaderChecker: LeaderChecker?
@@ -37,21 +47,16 @@ final class Running {
     var probedTerm: Term?
     var hasAbandoned = false
 
-    var journalWorker: JournalWorker
-    /// The disk is working on the first of them.
-    var journaling: [JournalInput] = []
+    var journal: JournalDriver
     /// The last entry that the journal worker has synced; nil before its first.
     var synced: LogIndex?
-    var catchUpWorker: CatchUpWorker
+    var catchUp: CatchUpDriver
 
-    var applyWorker: ApplyWorker
-    var applying: [ApplyInput] = []
-    var isApplyPlanned = false
+    let machine: StateMachine
     var isApplyPaused = false
     var appliesSinceCompared = 0
 
     var flushWorker: FlushWorker
-    let flushDemand: FlushDemand
     /// The next step of that worker. Steps that it has overtaken are left out.
     var nextFlush: Moment?
     /// Until then the disk is busy with the last flush.
@@ -61,8 +66,7 @@ final class Running {
     var idleFlushCount = 0
 
     var snapshotWorker: SnapshotWorker
-    var snapshotting: [SnapshotInput] = []
-    var isSnapshotPlanned = false
+    var outbox = Outbox()
     var nextLook = Moment.start
     /// The state for the next snapshot file.
     var image: DatabaseImage?
@@ -103,8 +107,18 @@ final class Running {
             member: member.id, microseconds: member.clock(at: member.cluster.now),
             drawn: scenario.isOld ? RequestIDs.cycle - 10 : 0)
         ids = source.ids(loop: RequestIDs.loopsMax - 1)
-        let (engine, serving) = (SimulatedEngine(status), member.cluster.serving)
-        let machine = StateMachine(store, booted.state, boot: source) { engine.add(.compacted(through: $0)) }
+        beforeTurn = (replica.status, replica.configuration.voters)
+        let (recorder, serving) = (
+            Recorder(member, SimulatedRecordCache(member, boot)), member.cluster.serving
+        )
+        let demand = FlushDemand(
+            keyspace: store.keyspace, policy: scenario.flushPolicy, membership: store.membership)
+        let switchboard = try recorder.makeSwitchboard(demand)
+        (self.recorder, self.switchboard, bells) = (recorder, switchboard, switchboard.simulatedBells)
+        let machine = StateMachine(store, booted.state, boot: source) {
+            switchboard.tellLoops(.compacted(through: $0))
+        }
+        self.machine = machine
         if let size = serving.previousBytesMax { machine.previousBytesMax = size }
         if let patience = serving.patience {
             store.keyspace.needed.patience = patience
@@ -113,9 +127,10 @@ final class Running {
         let pacer = Pacer(scenario.pacing) { [clock = member.cluster.clock] in clock.now }
         member.disk.pace(by: pacer)
         backlogs = Backlogs(pacer, keyspace: store.keyspace, status: status)
-        applyWorker = ApplyWorker(
-            settings, machine: machine, status: status, backlogs: backlogs,
-            snapshots: member.snapshots, loaded: loadedSnapshot)
+        guests = GuestTurns(switchboard: switchboard, backlogs: backlogs, boot: source)
+        workers = recorder.makeWorkers(
+            settings, replica, Unshared(machine), store, backlogs, loadedSnapshot, switchboard)
+        guests.connect(workers)
         let volume = member.recovery.volume
         snapshotWorker = SnapshotWorker(
             directory: member.snapshots, checkpoint: booted.lastSnapshot, newest: booted.newestFile,
@@ -123,37 +138,92 @@ final class Running {
             watch: VolumeWatch(volume, backlogs: backlogs, settings, foundation: booted.foundation),
             logger: Member.logger)
         snapshotWorker.history = { [membership = store.membership] in membership.history }
-        catchUpWorker = CatchUpWorker(
-            directory: member.directory.wal, metadata: booted.metadata, disk: member.disk,
-            logger: Member.logger)
+        catchUp = CatchUpDriver(
+            CatchUpWorker(
+                directory: member.directory.wal, metadata: booted.metadata, disk: member.disk,
+                logger: Member.logger), switchboard: switchboard)
         archive = try member.makeArchive(machine, logged: booted.lastLogged, pacer: pacer)
-        var journaler = Journaler(log: booted.intoLog(), walsMax: scenario.walsMax, written: Gauge())
-        journaler.keep(within: volume, backlogs)
-        if let timeline = archive?.timeline {
-            journaler.archiveClaims = { timeline.claims }
-            timeline.followWAL { [status] in status.durableIndex }
-        }
-        journaler.closed = { [directory = member.directory, disk = member.disk] identity, promises in
-            try? PromiseFile(.stopped, in: directory, on: disk).write(identity, promises)
-        }
-        journalWorker = JournalWorker(journaler)
-        replicaWorker = ReplicaWorker(
-            settings, replica: replica, lessor: store.lessor, status: status, pacer: pacer,
-            logger: Member.logger, lateHeartbeats: Counter(), at: member.now)
-        flushDemand = FlushDemand(
-            keyspace: store.keyspace, policy: scenario.flushPolicy, membership: store.membership)
+        let journaler = member.journaler(of: booted.intoLog(), backlogs, archive?.timeline)
+        journal = JournalDriver(journaler, switchboard: switchboard, guests: guests)
         flushWorker = FlushWorker(
-            Flusher(store.keyspace) { engine.now.nanoseconds }, backlogs: backlogs, demand: flushDemand,
+            Flusher(store.keyspace) { recorder.member.now.nanoseconds }, backlogs: backlogs, demand: demand,
             slicePause: .microseconds(scenario.flushInterval / 2))
         reader = store.keyspace.makeReader()
-        loop = SimulatedLoop(member, boot, store, engine, backlogs, ids: source)
+        let engine = EngineLink(
+            switchboard: switchboard, guests: guests, status: status, sizes: BackendSizes(backlogs),
+            passwordTimeout: serving.limits.requestTimeout)
+        loop = SimulatedLoop(recorder, boot, store, engine, switchboard, backlogs, ids: source)
     }
 
-    var replica: Replica { replicaWorker.replica }
-    var machine: StateMachine { applyWorker.machine }
+    var replica: Replica { observed ?? workers.replica.work { $0.worker.replica } }
+    var claims: SegmentClaims { workers.replica.work { $0.worker.claims } }
     var keyspace: Keyspace { store.keyspace }
     var lessor: Lessor { store.lessor }
     var membership: Membership { store.membership }
     var published: LogIndex { status.appliedIndex }
     var isAheadOfWAL: Bool { status.appliedIndex > status.durableIndex }
+}
+
+/// Lets the checkers keep the state machine, which in the daemon belongs to the apply worker alone.
+private struct Unshared<Value>: @unchecked Sendable {
+    // @unchecked: a run has one thread.
+    let value: Value
+
+    init(_ value: Value) { self.value = value }
+}
+
+extension Recorder {
+    fileprivate func makeSwitchboard(_ demand: FlushDemand) throws -> Switchboard {
+        let surroundings = Surroundings(
+            now: { [self] in member.now }, isDatabaseCold: { [self] in records.isCold }, witness: self)
+        let switchboard = try Switchboard(
+            loopCount: 1, passwordThreads: 1, flushDemand: demand, in: surroundings)
+        switchboard.peersLoan.visit = { [self, peers = switchboard.peers] in
+            var inputs: [PeersInput] = []
+            peers.drainLeft(into: &inputs)
+            steps += inputs.map { .tookByPeers($0) }
+        }
+        return switchboard
+    }
+
+    fileprivate func makeWorkers(
+        _ settings: MemberSettings, _ replica: Replica, _ machine: Unshared<StateMachine>,
+        _ store: MemberStore,
+        _ backlogs: Backlogs, _ loaded: LoadedSnapshot, _ switchboard: Switchboard
+    ) -> GuestTurns.Workers {
+        let deciding = ReplicaWorker(
+            settings, replica: replica, lessor: store.lessor, status: backlogs.status, pacer: backlogs.pacer,
+            logger: Member.logger, lateHeartbeats: Counter(), at: member.now)
+        let applying = ApplyWorker(
+            settings, machine: machine.value, status: backlogs.status, backlogs: backlogs,
+            snapshots: member.snapshots, loaded: loaded)
+        return GuestTurns.Workers(
+            replica: SharedWorker(ReplicaDriver(deciding, switchboard: switchboard, fail: fail)),
+            apply: SharedWorker(ApplyDriver(applying, switchboard: switchboard, observer: self, fail: fail)))
+    }
+}
+
+extension Member {
+    fileprivate func journaler(of log: consuming DurableLog, _ backlogs: Backlogs, _ timeline: Timeline?)
+        -> Journaler
+    {
+        var journaler = Journaler(log: log, walsMax: cluster.scenario.walsMax, written: Gauge())
+        journaler.keep(within: recovery.volume, backlogs)
+        if let timeline {
+            journaler.archiveClaims = { timeline.claims }
+            timeline.followWAL { [status = backlogs.status] in status.durableIndex }
+        }
+        journaler.closed = { [directory, disk] identity, promises in
+            try? PromiseFile(.stopped, in: directory, on: disk).write(identity, promises)
+        }
+        return journaler
+    }
+}
+
+extension Switchboard {
+    /// In the order of `SimulatedThread`.
+    fileprivate var simulatedBells: [Doorbell] {
+        [replicaBell, journalBell, catchUpBell, applyBell, flushBell, snapshotBell, loopBells[0], peersBell]
+            + passwords.bells + jobs.bells
+    }
 }

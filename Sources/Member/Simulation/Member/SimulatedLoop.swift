@@ -1,3 +1,4 @@
+import Drivers
 import HTTP
 import MVCC
 import MemberCore
@@ -10,13 +11,8 @@ import Services
 import Store
 import Wire
 
-/// The event loop of a member. It drives the real `LoopServices` in passes, as `LoopThread` does.
+/// The event loop of a member: the daemon's `LoopDriver`, and sessions without sockets.
 final class SimulatedLoop {
-    enum Input {
-        case applied(AppliedBatch)
-        case answered(EngineAnswer)
-    }
-
     let services: LoopServices
     let scheduler: Scheduler
     let spool: SimulatedSpoolSpace
@@ -24,9 +20,9 @@ final class SimulatedLoop {
     var connections: [ClientConnection] = []
     private unowned let member: Member
     private let boot: BootID
-    private let engine: SimulatedEngine
-    private var inbox: [Input] = []
-    private var isPassPlanned = false
+    private let engine: EngineLink
+    private let driver: LoopDriver
+    private let switchboard: Switchboard
     /// The last timer for which a pass was planned.
     private var plannedTimer: MonotonicTime?
     /// The microseconds since the last tick of the services.
@@ -37,38 +33,29 @@ final class SimulatedLoop {
     private static let tickInterval = UInt64(MemberSettings.expiryInterval.saturatedNanoseconds / 1000)
 
     init(
-        _ member: Member, _ boot: BootID, _ store: MemberStore, _ engine: SimulatedEngine,
-        _ backlogs: Backlogs, ids: RequestIDs.Boot
+        _ recorder: Recorder, _ boot: BootID, _ store: MemberStore, _ engine: EngineLink,
+        _ switchboard: Switchboard, _ backlogs: Backlogs, ids: RequestIDs.Boot
     ) {
-        (self.member, self.boot, self.engine) = (member, boot, engine)
-        engine.now = member.now
+        let member = recorder.member
+        (self.member, self.boot, self.engine, self.switchboard) = (member, boot, engine, switchboard)
         var context = ServicesContext(
             member: member.id, clusterID: member.cluster.id, limits: member.cluster.serving.limits,
             engine: engine, keyspace: store.keyspace, lessor: store.lessor, membership: store.membership,
             alarms: store.alarms, auth: store.auth, metrics: CallMetrics(loops: 1), boot: ids,
-            clock: { engine.now })
+            clock: { recorder.member.now })
         spool = SimulatedSpoolSpace(capacity: member.cluster.serving.spoolBytes, status: backlogs.status)
         context.spoolSpace = spool
         context.proposed = backlogs.pacer.proposed
-        records = SimulatedRecordCache(member, boot)
+        records = recorder.records
         services = LoopServices(context: context, index: 0, reader: store.keyspace.makeReader(cache: records))
         guard let clients = services.clients else { fatalError("The services count no clients.") }
         scheduler = clients.scheduler
-        services.onMoreWork { [weak self] in self?.wake() }
+        driver = LoopDriver(services, index: 0, link: engine)
     }
 
     private var cluster: Cluster { member.cluster }
 
-    func tell(_ input: Input) {
-        inbox.append(input)
-        wake()
-    }
-
-    func wake() {
-        if isPassPlanned { return }
-        isPassPlanned = true
-        member.plan(.pass(boot), in: member.chance.skewed(1, cluster.serving.passTime))
-    }
+    func wake() { switchboard.loopBells[0].ring() }
 
     /// Has to be called at every tick of the member. The services get no more ticks than that.
     func tick() {
@@ -79,27 +66,20 @@ final class SimulatedLoop {
     /// Reads the mailbox and the sockets, lets the services work, and writes to the sockets.
     func pass(_ running: Running) {
         let now = member.now
-        engine.now = now
-        // What is asked for before the end of the pass needs no further one.
-        isPassPlanned = true
-        if engine.status.unavailability == .cutOff { member.lastCutOff = cluster.now }
+        if engine.status.health.unavailability == .cutOff { member.lastCutOff = cluster.now }
         records.advance()
-        running.applyWorker.machine.isDatabaseCold = records.isCold
-        for input in exchange(&inbox, with: []) { deliver(input) }
+        driver.takeMail { _ in }
         for connection in connections { connection.serveInput(at: now) }
         if sinceTick >= Self.tickInterval {
             sinceTick = 0
             connections.removeAll { !$0.isServed }
-            services.tick(now: now)
-            running.status.loops[0].beat()
+            driver.tick(at: now)
             if running.keyspace.needed.lapsedCount > 0 { cluster.count(.pinLapses) }
         }
-        let hasMore = services.endOfPass()
-        isPassPlanned = false
+        driver.endPass()
         cluster.service.checkBudget(of: member, self)
         for (peer, wait) in services.diskWaits { records.attribute(wait, to: peer) }
         countLongPaths()
-        if hasMore { wake() }
         // The daemon's loop has a timer for the end of a pause.
         if scheduler.isLogPaused { wake(at: now + .milliseconds(5)) }
         for connection in connections where connection.isServed {
@@ -107,7 +87,6 @@ final class SimulatedLoop {
             if connection.needsPass { wake() }
             if let timer = connection.timer { wake(at: timer) }
         }
-        sendRequests(running)
     }
 
     private func countLongPaths() {
@@ -125,53 +104,21 @@ final class SimulatedLoop {
 
     /// A timer that is far away is looked at again by the pass of a tick.
     private func wake(at time: MonotonicTime) {
-        let delay = UInt64(max(0, time.nanoseconds - engine.now.nanoseconds)) / 1000
-        guard delay < Self.tickInterval, plannedTimer.map({ $0 <= engine.now || time < $0 }) ?? true else {
+        let delay = UInt64(max(0, time.nanoseconds - member.now.nanoseconds)) / 1000
+        guard delay < Self.tickInterval, plannedTimer.map({ $0 <= member.now || time < $0 }) ?? true else {
             return
         }
         plannedTimer = time
         // The member's clock may be slow.
-        member.plan(.pass(boot), in: delay + delay / 32 + 2)
+        member.plan(.ring(boot, .loop), in: delay + delay / 32 + 2)
     }
 
-    private func deliver(_ input: Input) {
-        switch input {
-        case .answered(let answer): services.handle(answer)
-        case .applied(let batch):
-            for reply in batch.replies {
-                if case .deferred = reply.outcome { cluster.count(.writeIsAnsweredByTheReader) }
-            }
-            services.replies(batch.replies, applied: engine.now)
-            batch.visible.map(services.visible)
-            services.readable(batch.readable)
+    /// Plays the threads of a pool. Each piece of work takes its own time.
+    func work(off pool: WorkPool) {
+        while let (ids, work) = pool.next(at: member.now) {
+            let (result, time) = (work.map(perform) ?? .overdue, member.chance.skewed(10, 20_000))
+            for id in ids { member.plan(.worked(boot, .worked(id, result)), in: time) }
         }
-    }
-
-    private func sendRequests(_ running: Running) {
-        var entries: [ProposedEntry] = []
-        for request in engine.removeRequests() {
-            switch request {
-            case .propose(let entry):
-                cluster.referee.proposedForClient(entry.tag, entry.data)
-                entries.append(entry)
-            case .proposeWhileLeading(let term, let entry):
-                let lease = cluster.referee.proposedExpiry(entry.tag, entry.data)
-                // The replica is another thread, and may no longer lead when it gets this.
-                let delay = cluster.tormentor.delayOfExpiry(lease, at: member, in: cluster)
-                member.plan(.expire(boot, term, entry), in: delay)
-            case .readIndex(let token, _) where engine.decidesAlone:
-                var batch = AppliedBatch()
-                batch.readable = [token]
-                tell(.applied(batch))
-            case .readIndex(let token, let subject):
-                member.tell(.readIndex(token: token, of: subject), in: running)
-            case .renewAtLeader(let id, let lease): forward(id, lease: lease)
-            case .work(let id, let work):
-                member.plan(.worked(boot, .worked(id, perform(work))), in: member.chance.skewed(10, 20_000))
-            case .compacted(let revision): tell(.answered(.compacted(through: revision)))
-            }
-        }
-        if !entries.isEmpty { member.tell(.proposals(entries), running) }
     }
 
     private func perform(_ work: SlowWork) -> SlowResult {
@@ -184,7 +131,7 @@ final class SimulatedLoop {
     }
 
     /// The daemon asks at the peer port of the leader. That is not simulated, so this is a client's call.
-    private func forward(_ id: UInt64, lease: Int64) {
+    func forward(_ id: UInt64, lease: Int64) {
         let leader = engine.status.leader.flatMap(cluster.member)
         if toLeader?.member !== leader || toLeader?.isOpen != true {
             toLeader?.close()
@@ -197,7 +144,7 @@ final class SimulatedLoop {
             [weak self] answer in
             let result: LeaderAnswer =
                 if case .renewed(let ttl) = answer { .renewed(ttl: ttl) } else { .failed(.timedOut) }
-            self?.tell(.answered(.leaderAnswered(id, result)))
+            self?.switchboard.tellLoops(.leaderAnswered(id, result))
         }
     }
 
@@ -213,6 +160,6 @@ final class SimulatedLoop {
         services.shutdown()
         while services.endOfPass() {}
         // Sessions that were held back are let go at the first tick at which nothing of theirs waits.
-        services.tick(now: engine.now)
+        services.tick(now: member.now)
     }
 }

@@ -80,7 +80,7 @@ final class SimulatedRecordCache: RecordCache {
         let (read, time) = (DiskRead(), chance.skewed(10, isSlow ? Self.slowReadTimeMax : Self.readTimeMax))
         reads.append((read, exchange(&missing, with: []), member.cluster.now + time))
         if isSlow { slowReads.append((read, member.cluster.now..<member.cluster.now + time, nil)) }
-        member.plan(.pass(boot), in: time)
+        member.plan(.ring(boot, .loop), in: time)
         member.cluster.count(.readWaitsForTheDisk)
         return read
     }

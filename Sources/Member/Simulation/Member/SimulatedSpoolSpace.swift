@@ -1,4 +1,5 @@
 import MemberCore
+import Replication
 import Services
 import Synchronization
 

@@ -1,6 +1,7 @@
 import EtcdAPI
 import HTTP
 import Raft
+import Replication
 import Store
 import Wire
 

@@ -2,6 +2,7 @@ import EtcdAPI
 import HTTP
 import Net
 import Raft
+import Replication
 
 /// Sends the answers of one event loop and ends its calls.
 ///

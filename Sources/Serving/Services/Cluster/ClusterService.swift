@@ -2,6 +2,7 @@ import EtcdAPI
 import HTTP
 import Net
 import Raft
+import Replication
 import Store
 import SwiftProtobuf
 import Wire

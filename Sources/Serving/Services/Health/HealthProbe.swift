@@ -1,5 +1,6 @@
 import HTTP
 import MVCC
+import Replication
 import Store
 
 /// Reads for the health pages. They read at most one key.

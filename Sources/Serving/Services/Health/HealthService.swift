@@ -1,5 +1,6 @@
 import EtcdAPI
 import HTTP
+import Replication
 import SwiftProtobuf
 import Wire
 

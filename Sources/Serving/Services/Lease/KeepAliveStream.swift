@@ -3,6 +3,7 @@ import HTTP
 import MVCC
 import Net
 import Raft
+import Replication
 import Store
 import Wire
 

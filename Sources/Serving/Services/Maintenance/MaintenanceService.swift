@@ -3,6 +3,7 @@ import FoundationEssentials
 import HTTP
 import MVCC
 import Raft
+import Replication
 import Store
 import SwiftProtobuf
 import Wire

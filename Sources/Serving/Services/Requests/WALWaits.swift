@@ -2,6 +2,7 @@ import DequeModule
 import HTTP
 import Net
 import Raft
+import Replication
 
 /// The checks of health that wait until this member's WAL has what it has applied. A member whose disk hangs
 /// serves, but must not pass for one that a quorum can count on.

@@ -5,6 +5,7 @@ import Glibc
 import MVCC
 import Net
 import Raft
+import Replication
 import Store
 import SwiftProtobuf
 import Synchronization

@@ -52,7 +52,8 @@ struct ComparisonSchedule {
     init(at now: MonotonicTime) { (lastResult, notBefore) = (now, now) }
 
     /// Whether a comparison is due. If so, `end` has to be called with its result.
-    mutating func begin(at now: MonotonicTime, _ doubt: Doubt, megabytes: Int64, isEtcd: Bool = false) -> Bool {
+    mutating func begin(at now: MonotonicTime, _ doubt: Doubt, megabytes: Int64, isEtcd: Bool = false) -> Bool
+    {
         let isQuick = isEtcd ? megabytes < Self.quickEtcdMegabytes : megabytes <= Self.quickMegabytes
         let isUnknown = !agrees && difference == nil && isQuick
         let hasCause = isSuspect || isWanted || doubt.count > settled || isUnknown

@@ -130,7 +130,8 @@ struct CorruptionChecks {
     }
 
     private mutating func endIfComplete(
-        _ trigger: Trigger, _ state: MemberState, at now: MonotonicTime, into actions: inout [Supervisor.Action]
+        _ trigger: Trigger, _ state: MemberState, at now: MonotonicTime,
+        into actions: inout [Supervisor.Action]
     ) {
         guard let comparisons = checks[trigger] else { return }
         let results = comparisons.compactMap(\.result)

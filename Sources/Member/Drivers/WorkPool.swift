@@ -6,7 +6,7 @@ import Synchronization
 /// The work that waits for a pool of threads. Clients take turns, so that many logins of one do not make
 /// those of another time out. Equal checks that wait in one lane are done once, because many instances of one
 /// program tend to log in together.
-final class WorkPool: Sendable {
+package final class WorkPool: Sendable {
     private struct Job: Hashable {
         let work: SlowWork
         let lane: Lane
@@ -22,20 +22,20 @@ final class WorkPool: Sendable {
     }
 
     /// One for each thread of the pool.
-    let bells: [Doorbell]
+    package let bells: [Doorbell]
     private let capacity: Int
     private let state = Mutex(State())
 
-    init(bells: [Doorbell], capacity: Int) {
+    package init(bells: [Doorbell], capacity: Int) {
         self.bells = bells
         self.capacity = capacity
     }
 
-    var isStopped: Bool { state.withLock { $0.isStopped } }
+    package var isStopped: Bool { state.withLock { $0.isStopped } }
 
     /// Returns false if the queue is full; the second half of it is only for lanes in which nothing waits.
     /// The work is not begun after `deadline`.
-    func add(_ work: SlowWork, for id: UInt64, in lane: Lane, deadline: MonotonicTime) -> Bool {
+    package func add(_ work: SlowWork, for id: UInt64, in lane: Lane, deadline: MonotonicTime) -> Bool {
         let owner: UInt64? = if case .hash = work { id } else { nil }
         let job = Job(work: work, lane: lane, owner: owner)
         let isAdded = state.withLock { state in
@@ -50,7 +50,7 @@ final class WorkPool: Sendable {
     }
 
     /// Returns the next work, with the requests that it answers. The work is nil if they are all overdue.
-    func next(at now: MonotonicTime) -> (ids: [UInt64], work: SlowWork?)? {
+    package func next(at now: MonotonicTime) -> (ids: [UInt64], work: SlowWork?)? {
         state.withLock { state in
             guard let job = state.order.popFirst() else { return nil }
             let requests = state.requests.removeValue(forKey: job) ?? []
@@ -59,7 +59,7 @@ final class WorkPool: Sendable {
         }
     }
 
-    func stop() {
+    package func stop() {
         state.withLock { $0.isStopped = true }
         for bell in bells { bell.ring() }
     }

@@ -1,5 +1,3 @@
-import Backend
-import MVCC
 import MemberCore
 import Net
 import Pacing
@@ -25,18 +23,18 @@ import Synchronization
 /// 3. No guest waits for a disk while it holds the replica or the peers' loop, and the peers thread applies
 ///    nothing, because an entry may read the database. So heartbeats wait for no disk.
 /// 4. While the database is cold, only the apply thread applies entries that read records.
-final class GuestTurns: Sendable {
-    enum Guest {
+package final class GuestTurns: Sendable {
+    package enum Guest {
         case loop, journal
         /// The peers thread, which sends the messages of its turn itself.
         case peers
     }
 
-    final class Workers: Sendable {
-        let replica: SharedWorker<ReplicaDriver>
-        let apply: SharedWorker<ApplyDriver>
+    package final class Workers: Sendable {
+        package let replica: SharedWorker<ReplicaDriver>
+        package let apply: SharedWorker<ApplyDriver>
 
-        init(replica: SharedWorker<ReplicaDriver>, apply: SharedWorker<ApplyDriver>) {
+        package init(replica: SharedWorker<ReplicaDriver>, apply: SharedWorker<ApplyDriver>) {
             (self.replica, self.apply) = (replica, apply)
         }
     }
@@ -50,26 +48,37 @@ final class GuestTurns: Sendable {
     private let backlogs: Backlogs
     private let boot: RequestIDs.Boot
     /// Nil until the workers exist.
-    let workers = AtomicLazyReference<Workers>()
+    package let workers = AtomicLazyReference<Workers>()
 
-    init(switchboard: Switchboard, backlogs: Backlogs, boot: RequestIDs.Boot) {
+    package init(switchboard: Switchboard, backlogs: Backlogs, boot: RequestIDs.Boot) {
         self.switchboard = switchboard
         self.backlogs = backlogs
         self.boot = boot
     }
 
-    func connect(_ workers: Workers) { _ = self.workers.storeIfNil(workers) }
+    package func connect(_ workers: Workers) { _ = self.workers.storeIfNil(workers) }
 
     /// Gives the replica an input, and makes its turn if that is possible. False when its mailbox is full.
-    func give(_ input: ReplicaInput, as guest: Guest) -> Bool {
+    package func give(_ input: ReplicaInput, as guest: Guest) -> Bool {
         guard Self.isWithinGuestLimits(input) else { return switchboard.replica.push(input) }
         guard switchboard.replica.leave(input) else { return false }
         if switchboard.replica.hasLeft, !turnReplica(as: guest) { switchboard.replica.announce() }
         return true
     }
 
+    /// Gives the replica a turn if its alarm is due. The peers thread has to call this at the end of each pass,
+    /// and to wake at the time that it returns.
+    package func keepAlarm(at now: MonotonicTime) -> MonotonicTime? {
+        if let time = switchboard.replicaAlarm.time, time <= now {
+            switchboard.replicaAlarm.clear()
+            if !turnReplica(as: .peers) { switchboard.replicaBell.ring() }
+        }
+        return switchboard.replicaAlarm.time
+    }
+
     /// Makes a turn of the replica. False when its own thread has to.
-    func turnReplica(as guest: Guest) -> Bool {
+    private func turnReplica(as guest: Guest) -> Bool {
+        if switchboard.surroundings.witness?.isReplicaTaken == true { return false }
         let isMade = workers.load()?.replica.workIfFree { $0.turnAsGuest { deliver($0, as: guest) } }
         guard isMade == true else { return false }
         if guest != .peers, switchboard.peers.hasLeft, !switchboard.peersLoan.borrow() {
@@ -81,9 +90,10 @@ final class GuestTurns: Sendable {
     /// Applies the entries that were left to a guest. The journal thread has to call this whenever it wakes
     /// and after `give`, and an event loop whenever it is rung; that gets its own answers as the result.
     @discardableResult
-    func applyLeft(for loop: Int? = nil) -> AppliedBatch? {
+    package func applyLeft(for loop: Int? = nil) -> AppliedBatch? {
         guard switchboard.apply.hasLeft else { return nil }
-        let batch = workers.load()?.apply.workIfFree { $0.turnAsGuest(answering: loop) }
+        let isTaken = switchboard.surroundings.witness?.isApplyWorkerTaken == true
+        let batch = isTaken ? nil : workers.load()?.apply.workIfFree { $0.turnAsGuest(answering: loop) }
         if batch == nil { switchboard.apply.announce() }
         return batch
     }
@@ -108,9 +118,9 @@ final class GuestTurns: Sendable {
 
     /// The doorbell of a thread that runs for these entries in any case and is free to apply them. Nil if
     /// they are for the apply thread.
-    func applier(of entries: [Entry], beside letters: [Letter], _ guest: Guest) -> Doorbell? {
+    package func applier(of entries: [Entry], beside letters: [Letter], _ guest: Guest) -> Doorbell? {
         guard entries.count <= Self.countMax, backlogs.awaited == nil else { return nil }
-        let isCold = backlogs.keyspace.environment.cache.isCold
+        let isCold = switchboard.surroundings.isDatabaseCold()
         var (waiter, bytes): (Doorbell?, Int) = (nil, 0)
         for entry in entries {
             bytes += entry.data.count

@@ -3,7 +3,7 @@ import Synchronization
 
 /// The time at which the replica needs a turn for what it holds back (`CommitNotices`, `GroupCommit`).
 ///
-/// The peers thread has the timer (`PeerMail`). That thread wakes for every acknowledgement, so it moves the
+/// The peers thread has the timer. That thread wakes for every acknowledgement, so it moves the
 /// timer at no cost; the replica thread would have to wake for that.
 ///
 /// Invariant: while a time is set, the peers thread is rung or has a timer that is no later.

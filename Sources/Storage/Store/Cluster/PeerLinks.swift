@@ -1,7 +1,6 @@
-import Net
 import Raft
-import Store
 import Synchronization
+import Time
 
 /// Says which members are heard, and what they run. The transport writes it, and any thread may read it.
 ///
@@ -13,7 +12,7 @@ package final class PeerLinks: Sendable {
     private let active = Mutex<[MemberID: MonotonicTime]>([:])
     private let known = Mutex<[MemberID: PeerProgram?]>([:])
 
-    init() {}
+    package init() {}
 
     /// Since when the member is heard without a break; nil when it is not.
     package func activeSince(_ id: MemberID) -> MonotonicTime? { active.withLock { $0[id] } }
@@ -25,13 +24,13 @@ package final class PeerLinks: Sendable {
     /// program may be swapped then.
     package var programs: [MemberID: PeerProgram?] { known.withLock { $0 } }
 
-    func set(_ program: PeerProgram?, of id: MemberID) { known.withLock { $0[id] = .some(program) } }
+    package func set(_ program: PeerProgram?, of id: MemberID) { known.withLock { $0[id] = .some(program) } }
 
-    func removeProgram(of id: MemberID) { known.withLock { _ = $0.removeValue(forKey: id) } }
+    package func removeProgram(of id: MemberID) { known.withLock { _ = $0.removeValue(forKey: id) } }
 
-    func activate(_ id: MemberID, at time: MonotonicTime) {
+    package func activate(_ id: MemberID, at time: MonotonicTime) {
         active.withLock { if $0[id] == nil { $0[id] = time } }
     }
 
-    func deactivate(_ id: MemberID) { active.withLock { $0[id] = nil } }
+    package func deactivate(_ id: MemberID) { active.withLock { $0[id] = nil } }
 }

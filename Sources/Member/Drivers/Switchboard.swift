@@ -9,7 +9,7 @@ import Store
 import Synchronization
 
 /// What arrives at the flush thread besides the passing of time.
-enum FlushInput: Sendable {
+package enum FlushInput: Sendable {
     /// The snapshot thread needs everything applied so far in the database. Answered by `flushed`.
     case forSnapshot
     /// The maintenance thread needs the same for a backup or a hash. Answered by `flushed`.
@@ -22,7 +22,7 @@ enum FlushInput: Sendable {
 }
 
 /// What arrives at the maintenance thread.
-enum MaintenanceInput: Sendable {
+package enum MaintenanceInput: Sendable {
     case perform(id: UInt64, MaintenanceOperation)
     /// Everything that was applied at the time of the request is in the database.
     case flushed(id: UInt64, MaintenanceOperation)
@@ -30,7 +30,7 @@ enum MaintenanceInput: Sendable {
 }
 
 /// What arrives at the peers thread.
-enum PeersInput: Sendable {
+package enum PeersInput: Sendable {
     /// Messages for other members, none of them a snapshot.
     case send([Message])
     /// A snapshot message and the file that holds its state. The file is kept until `snapshotSent`.
@@ -43,7 +43,7 @@ enum PeersInput: Sendable {
 }
 
 /// What arrives at an event loop.
-enum LoopInput: Sendable {
+package enum LoopInput: Sendable {
     /// The results of one turn of the apply thread for this event loop.
     case applied(AppliedBatch)
     case answered(EngineAnswer)
@@ -61,50 +61,54 @@ enum LoopInput: Sendable {
 /// Every mailbox is bounded. Proposals are refused at the bound (`too many requests`). All other messages are
 /// limited by what was accepted before: one write in flight, one answer per request. So a full mailbox is a
 /// bug.
-final class Switchboard: Sendable {
+package final class Switchboard: Sendable {
     static let proposalsMax = 1 << 16
     static let answersMax = 1 << 20
     /// The number of messages to the apply thread beyond which it gets no more readers, only entries. While
     /// the disk of the database hangs, clients may give up reads and begin others without end.
     static let readersMax = 1 << 16
     /// The loop number under which the peers thread makes requests, among them the member's own.
-    static let peersLoop = Announcement.loop
+    package static let peersLoop = Announcement.loop
     /// The number of batches of messages to other members. Further ones are dropped, which Raft allows.
     static let messageBatchesMax = 1 << 14
 
-    let replicaBell: Doorbell
-    let applyBell: Doorbell
-    let journalBell: Doorbell
-    let catchUpBell: Doorbell
-    let flushBell: Doorbell
-    let snapshotBell: Doorbell
-    let maintenanceBell: Doorbell
-    let loopBells: [Doorbell]
-    let peersBell: Doorbell
+    package let replicaBell: Doorbell
+    package let applyBell: Doorbell
+    package let journalBell: Doorbell
+    package let catchUpBell: Doorbell
+    package let flushBell: Doorbell
+    package let snapshotBell: Doorbell
+    package let maintenanceBell: Doorbell
+    package let loopBells: [Doorbell]
+    package let peersBell: Doorbell
 
-    let replica: Mailbox<ReplicaInput>
-    let apply: Mailbox<ApplyInput>
-    let journal: Mailbox<JournalInput>
-    let catchUp: Mailbox<CatchUpInput>
-    let flush: Mailbox<FlushInput>
-    let snapshot: Mailbox<SnapshotInput>
-    let maintenance: Mailbox<MaintenanceInput>
-    let passwords: WorkPool
+    package let replica: Mailbox<ReplicaInput>
+    package let apply: Mailbox<ApplyInput>
+    package let journal: Mailbox<JournalInput>
+    package let catchUp: Mailbox<CatchUpInput>
+    package let flush: Mailbox<FlushInput>
+    package let snapshot: Mailbox<SnapshotInput>
+    package let maintenance: Mailbox<MaintenanceInput>
+    package let passwords: WorkPool
     /// Long requests and lists have threads of their own, so that they do not wait for bcrypt.
-    let jobs: WorkPool
-    let loops: [Mailbox<LoopInput>]
-    let peers: Mailbox<PeersInput>
+    package let jobs: WorkPool
+    package let loops: [Mailbox<LoopInput>]
+    package let peers: Mailbox<PeersInput>
     /// Answers to the peers thread's own requests.
-    let peersAnswers: Mailbox<LoopInput>
+    package let peersAnswers: Mailbox<LoopInput>
 
     /// The size of the leader's entries that have arrived since the replica last took its inputs.
-    let arrivedEntryBytes = Atomic(0)
-    let flushDemand: FlushDemand
+    package let arrivedEntryBytes = Atomic(0)
+    package let flushDemand: FlushDemand
     /// Lets other threads send what they have left in `peers`.
-    let peersLoan = LoopLoan()
+    package let peersLoan = LoopLoan()
     let replicaAlarm: ReplicaAlarm
+    let surroundings: Surroundings
 
-    init(loopCount: Int, passwordThreads: Int, flushDemand: FlushDemand) throws(NetError) {
+    package init(
+        loopCount: Int, passwordThreads: Int, flushDemand: FlushDemand, in surroundings: Surroundings
+    ) throws(NetError) {
+        self.surroundings = surroundings
         invariant(
             (1..<Self.peersLoop).contains(loopCount),
             "The number of event loops, \(loopCount), does not fit into the ids of requests.")
@@ -140,29 +144,29 @@ final class Switchboard: Sendable {
     }
 
     /// The queues of slow work, with the names of their threads.
-    var pools: [(name: String, queue: WorkPool)] { [("passwords", passwords), ("jobs", jobs)] }
+    package var pools: [(name: String, queue: WorkPool)] { [("passwords", passwords), ("jobs", jobs)] }
 
     /// The mailbox for answers to requests with this loop number, or nil if no thread has that number.
-    func mailbox(loop: Int) -> Mailbox<LoopInput>? {
+    package func mailbox(loop: Int) -> Mailbox<LoopInput>? {
         if loop == Self.peersLoop { return peersAnswers }
         return loop < loops.count ? loops[loop] : nil
     }
 
     /// Sends an answer to the thread that made the request `id`.
-    func tell(waiterOf id: UInt64, _ answer: EngineAnswer) {
+    package func tell(waiterOf id: UInt64, _ answer: EngineAnswer) {
         if let box = mailbox(loop: RequestIDs.loop(of: id)) { deliver(.answered(answer), to: box) }
     }
 
     /// Sends news to every event loop.
-    func tellLoops(_ news: EngineAnswer) { tellLoops(.answered(news)) }
+    package func tellLoops(_ news: EngineAnswer) { tellLoops(.answered(news)) }
 
     /// Sends `input` to every event loop.
-    func tellLoops(_ input: LoopInput) {
+    package func tellLoops(_ input: LoopInput) {
         for box in loops { deliver(input, to: box) }
     }
 
     /// Sends a message that must not be lost. A full mailbox ends the process.
-    func deliver<Element: Sendable>(_ element: Element, to mailbox: Mailbox<Element>) {
+    package func deliver<Element: Sendable>(_ element: Element, to mailbox: Mailbox<Element>) {
         let isIn = mailbox.push(element)
         invariant(
             isIn, "A thread's mailbox is full, although its limit is above the number of open requests.")

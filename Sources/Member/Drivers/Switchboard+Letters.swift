@@ -7,13 +7,13 @@ import Services
 /// Carries the letters of the workers to the mailboxes of the threads.
 extension Switchboard {
     /// Delivers all letters in their order, and empties the outbox.
-    func deliver(_ outbox: inout Outbox) {
+    package func deliver(_ outbox: inout Outbox) {
         if outbox.letters.isEmpty { return }
         for letter in outbox.letters { deliver(letter) }
         outbox.removeAll()
     }
 
-    func deliver(_ letter: Letter) {
+    package func deliver(_ letter: Letter) {
         switch letter {
         case .replica(let input): deliver(input, to: replica)
         case .wakeReplica: replicaBell.ring()
@@ -43,7 +43,7 @@ extension Switchboard {
     }
 
     /// Reports the end of a transfer to the replica, and to the thread that keeps its file.
-    func snapshotSent(to member: MemberID, hasArrived: Bool) {
+    package func snapshotSent(to member: MemberID, hasArrived: Bool) {
         deliver(.event(.snapshotSent(to: member, hasArrived: hasArrived)), to: replica)
         deliver(.sent(to: member), to: snapshot)
     }
