@@ -20,8 +20,8 @@ struct CompactionCommand: ParsableCommand {
     var physical = false
 
     func validate() throws {
-        if putsPerCompaction < 1 { throw ValidationError("--puts-per-compaction is at least 1.") }
-        if kept < 0 { throw ValidationError("--compact-index-delta is at least 0.") }
+        if putsPerCompaction < 1 { throw ValidationError("--puts-per-compaction must be at least 1.") }
+        if kept < 0 { throw ValidationError("--compact-index-delta must be at least 0.") }
     }
 
     func run() throws {

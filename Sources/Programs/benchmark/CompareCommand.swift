@@ -26,9 +26,9 @@ struct ComparedLoadOptions: ParsableArguments {
     @OptionGroup(title: "kubernetes") var cluster: KubernetesOptions
 
     func validate() throws {
-        if rangeKey.isEmpty { throw ValidationError("--range-key is not empty.") }
-        if rangeKeys < 1 { throw ValidationError("--range-keys is at least 1.") }
-        if !(rwRatio >= 0 && rwRatio.isFinite) { throw ValidationError("--rw-ratio is not negative.") }
+        if rangeKey.isEmpty { throw ValidationError("--range-key is empty: name a key.") }
+        if rangeKeys < 1 { throw ValidationError("--range-keys must be at least 1.") }
+        if !(rwRatio >= 0 && rwRatio.isFinite) { throw ValidationError("--rw-ratio must be at least 0.") }
     }
 }
 
@@ -64,13 +64,13 @@ struct CompareCommand: ParsableCommand {
 
     func validate() throws {
         try refuseFlagsOfOneServer()
-        if rounds < 1 { throw ValidationError("--rounds is at least 1.") }
+        if rounds < 1 { throw ValidationError("--rounds must be at least 1.") }
         if loads.txnOps < 1 || keys.keySpaceSize < UInt64(loads.txnOps) {
-            throw ValidationError("--txn-ops is between 1 and --key-space-size.")
+            throw ValidationError("--txn-ops must be between 1 and --key-space-size.")
         }
         if load == .watchLatency { try WatchLatencyOptions.validate(keys.valSize) }
         if pidA.isEmpty != pidB.isEmpty {
-            throw ValidationError("--pid-a and --pid-b are given together: a ratio needs both.")
+            throw ValidationError("A ratio needs both --pid-a and --pid-b: give both or none.")
         }
     }
 

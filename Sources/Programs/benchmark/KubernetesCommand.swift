@@ -20,15 +20,15 @@ struct KubernetesOptions: ParsableArguments {
     var registry = "/benchmark/registry"
 
     func validate() throws {
-        if pods < 1 || nodes < 1 { throw ValidationError("--pods and --nodes are at least 1.") }
-        if pageSize < 1 { throw ValidationError("--page-size is at least 1.") }
-        if watchers < 0 { throw ValidationError("--watchers is not negative.") }
+        if pods < 1 || nodes < 1 { throw ValidationError("--pods and --nodes must be at least 1.") }
+        if pageSize < 1 { throw ValidationError("--page-size must be at least 1.") }
+        if watchers < 0 { throw ValidationError("--watchers must be at least 0.") }
         try Self.validate(registry: registry)
     }
 
     static func validate(registry: String) throws {
         if registry.isEmpty {
-            throw ValidationError("--registry is not empty: everything there is would be deleted.")
+            throw ValidationError("--registry is empty, which would delete all keys: name a prefix.")
         }
     }
 }

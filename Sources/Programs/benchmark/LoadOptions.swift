@@ -22,7 +22,7 @@ struct DurationArgument: ExpressibleByArgument {
     /// Reads one, or says how one is written.
     @Sendable static func read(_ text: String) throws -> DurationArgument {
         guard let duration = DurationArgument(argument: text) else {
-            throw ValidationError("a duration has a unit, such as 5s, 500ms or 1m30s, and is not negative")
+            throw ValidationError("give a duration of 0 or more with its unit, such as 5s, 500ms or 1m30s")
         }
         return duration
     }
@@ -40,7 +40,7 @@ extension SizeDistribution: ExpressibleByArgument {
     @Sendable static func read(_ text: String) throws -> SizeDistribution {
         guard let sizes = SizeDistribution(text) else {
             throw ValidationError(
-                "sizes are N, uniform:A-B, exponential:MEAN or list:AxW,…, none above \(sizeMax) bytes")
+                "give N, uniform:A-B, exponential:MEAN or list:AxW,…, none above \(sizeMax) bytes")
         }
         return sizes
     }
@@ -94,8 +94,8 @@ struct LoadOptions: ParsableArguments {
             throw ValidationError("--auto-sync-interval is not known here: name every member in --endpoints.")
         }
         try validateOutputs()
-        if conns < 1 { throw ValidationError("--conns is at least 1.") }
-        if clients < 1 { throw ValidationError("--clients is at least 1.") }
+        if conns < 1 { throw ValidationError("--conns must be at least 1.") }
+        if clients < 1 { throw ValidationError("--clients must be at least 1.") }
     }
 
     private static let standardDialTimeout = DurationArgument(.seconds(5))
@@ -128,15 +128,17 @@ struct PaceOptions: ParsableArguments {
     var warmUp: DurationArgument?
 
     func validate() throws {
-        if let total, total < 1 { throw ValidationError("--total is at least 1.") }
+        if let total, total < 1 { throw ValidationError("--total must be at least 1.") }
         try Self.validate(rate, "--rate")
-        if let duration, duration.value == .zero { throw ValidationError("--duration is longer than 0.") }
+        if let duration, duration.value == .zero {
+            throw ValidationError("--duration must be longer than 0.")
+        }
     }
 
     /// Of operations per second, given by a flag.
     static func validate(_ rate: Double, _ flag: String) throws {
         if rate >= 0, rate <= 1e9 { return }  // false for what is no number, too
-        throw ValidationError("\(flag) is at least 0, which is as fast as possible, and at most 1e9.")
+        throw ValidationError("\(flag) must be from 0, which is as fast as possible, to 1e9.")
     }
 
     func plan(clients: Int, total standard: Int = 10_000) -> LoadPlan {

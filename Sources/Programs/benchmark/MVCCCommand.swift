@@ -35,17 +35,17 @@ struct MVCCPut: ParsableCommand {
     func validate() throws {
         for (name, value) in [("total", total), ("txn-ops", txnOps), ("batch-limit", batchLimit)]
         where value < 1 {
-            throw ValidationError("--\(name) is at least 1.")
+            throw ValidationError("--\(name) must be at least 1.")
         }
         if common.record != nil {
             throw ValidationError("--record is for requests to a server, and mvcc put makes none.")
         }
-        if batchInterval < 0 { throw ValidationError("--batch-interval is at least 0.") }
+        if batchInterval < 0 { throw ValidationError("--batch-interval must be at least 0.") }
         if keySize < 10 || keySize > 1 << 20 {
-            throw ValidationError("--key-size is between 10 and 1048576 bytes.")
+            throw ValidationError("--key-size must be between 10 and 1048576 bytes.")
         }
         if valueSize < 0 || valueSize > 1 << 20 {
-            throw ValidationError("--value-size is between 0 and 1048576 bytes.")
+            throw ValidationError("--value-size must be between 0 and 1048576 bytes.")
         }
     }
 

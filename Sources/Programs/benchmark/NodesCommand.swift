@@ -45,18 +45,20 @@ struct NodesCommand: ParsableCommand {
 
     func validate() throws {
         guard (1...10_000_000).contains(nodes) else {
-            throw ValidationError("--nodes is from 1 to 10000000.")
+            throw ValidationError("--nodes must be from 1 to 10000000.")
         }
         guard (0...300_000_000).contains(podCount) else {
-            throw ValidationError("--pods is from 0 to 300000000.")
+            throw ValidationError("--pods must be from 0 to 300000000.")
         }
-        guard newPods >= 0, newPods <= 1e6 else { throw ValidationError("--new-pods is from 0 to 1000000.") }
+        guard newPods >= 0, newPods <= 1e6 else {
+            throw ValidationError("--new-pods must be from 0 to 1000000.")
+        }
         if newPods > 0, podCount < NodeProfile.writesPerPod {
             throw ValidationError("--new-pods needs at least \(NodeProfile.writesPerPod) --pods.")
         }
         for (flag, time) in [("event-ttl", eventTTL), ("compact-interval", period), ("duration", duration)] {
             guard let time, !(.seconds(1) ... .seconds(8760 * 3600)).contains(time.value) else { continue }
-            throw ValidationError("--\(flag) is from 1s to 8760h.")
+            throw ValidationError("--\(flag) must be from 1s to 8760h.")
         }
         try KubernetesOptions.validate(registry: registry)
     }

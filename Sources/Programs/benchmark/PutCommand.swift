@@ -24,12 +24,14 @@ struct KeyOptions: ParsableArguments {
     var prefix = ""
 
     func validate() throws {
-        if keySize == .fixed(0) { throw ValidationError("--key-size is at least 1: etcd has no empty key.") }
+        if keySize == .fixed(0) {
+            throw ValidationError("--key-size must be at least 1: etcd has no empty key.")
+        }
     }
 
     private static func readCount(_ text: String) throws -> UInt64 {
         guard let count = UInt64(text), count >= 1, count <= 1 << 62 else {
-            throw ValidationError("keys are counted from 1 to 2^62")
+            throw ValidationError("give a number of keys from 1 to 2^62")
         }
         return count
     }
@@ -66,7 +68,7 @@ struct PutCommand: ParsableCommand {
     var checkHashKV = false
 
     func validate() throws {
-        if compactIndexDelta < 0 { throw ValidationError("--compact-index-delta is at least 0.") }
+        if compactIndexDelta < 0 { throw ValidationError("--compact-index-delta must be at least 0.") }
     }
 
     func run() throws {

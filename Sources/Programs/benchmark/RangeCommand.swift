@@ -27,10 +27,10 @@ struct RangeShapeOptions: ParsableArguments {
     var paginate = false
 
     func validate() throws {
-        if limit < 0 { throw ValidationError("--limit is at least 0, which is all keys.") }
+        if limit < 0 { throw ValidationError("--limit must be at least 0, which is all keys.") }
         if stream, paginate { throw ValidationError("--stream and --paginate exclude each other.") }
         if countOnly, stream || paginate {
-            throw ValidationError("--count-only has one answer: neither --stream nor --paginate.")
+            throw ValidationError("--count-only has one response: leave out --stream and --paginate.")
         }
     }
 
@@ -66,8 +66,8 @@ struct RangeCommand: ParsableCommand {
     var end: String?
 
     func validate() throws {
-        if key.isEmpty { throw ValidationError("the key is not empty") }
-        if prefix, end != nil { throw ValidationError("--prefix takes no END") }
+        if key.isEmpty { throw ValidationError("The key is empty: name one.") }
+        if prefix, end != nil { throw ValidationError("--prefix and END exclude each other: give one.") }
     }
 
     func run() throws {

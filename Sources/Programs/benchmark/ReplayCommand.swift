@@ -16,7 +16,7 @@ struct ReplayCommand: ParsableCommand {
 
     func validate() throws {
         if speed == 0 || (0.001...1e6).contains(speed) { return }
-        throw ValidationError("--speed is 0, for as fast as possible, or between 0.001 and 1e6.")
+        throw ValidationError("--speed must be 0, for as fast as possible, or between 0.001 and 1e6.")
     }
 
     func run() throws {

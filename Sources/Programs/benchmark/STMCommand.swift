@@ -25,10 +25,10 @@ struct STMOptions: ParsableArguments {
 
     func validate() throws {
         if keysPerTxn < 1 || keysPerTxn > keys {
-            throw ValidationError("--keys-per-txn is between 1 and --keys.")
+            throw ValidationError("--keys-per-txn must be between 1 and --keys.")
         }
         if txnWritePercent < 0 || txnWritePercent > 100 {
-            throw ValidationError("--txn-wr-percent is between 0 and 100.")
+            throw ValidationError("--txn-wr-percent must be between 0 and 100.")
         }
     }
 

@@ -12,7 +12,7 @@ struct TxnPutCommand: ParsableCommand {
     var txnOps = 1
 
     func validate() throws {
-        if txnOps < 1 { throw ValidationError("--txn-ops is at least 1.") }
+        if txnOps < 1 { throw ValidationError("--txn-ops must be at least 1.") }
         if keys.keySpaceSize < UInt64(txnOps) {
             throw ValidationError(
                 "expected --key-space-size(\(keys.keySpaceSize)) >= --txn-ops(\(txnOps))")
@@ -48,9 +48,9 @@ struct TxnMixedCommand: ParsableCommand {
     var end: String?
 
     func validate() throws {
-        if key.isEmpty { throw ValidationError("the key is not empty") }
-        if limit < 0 { throw ValidationError("--limit is at least 0, which is all keys.") }
-        if !(rwRatio >= 0 && rwRatio.isFinite) { throw ValidationError("--rw-ratio is at least 0.") }
+        if key.isEmpty { throw ValidationError("The key is empty: name one.") }
+        if limit < 0 { throw ValidationError("--limit must be at least 0, which is all keys.") }
+        if !(rwRatio >= 0 && rwRatio.isFinite) { throw ValidationError("--rw-ratio must be at least 0.") }
     }
 
     func run() throws {

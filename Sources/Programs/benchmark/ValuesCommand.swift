@@ -31,7 +31,7 @@ struct ValuesCommand: ParsableCommand {
     var seed: UInt64 = 1
 
     func validate() throws {
-        if total < 1 { throw ValidationError("--total is at least 1.") }
+        if total < 1 { throw ValidationError("--total must be at least 1.") }
     }
 
     func run() {

@@ -9,7 +9,7 @@ struct WatcherOptions: ParsableArguments {
     var streams = 10
 
     func validate() throws {
-        if streams < 1 { throw ValidationError("--streams is at least 1.") }
+        if streams < 1 { throw ValidationError("--streams must be at least 1.") }
     }
 }
 
@@ -25,8 +25,10 @@ struct WatchedPutOptions: ParsableArguments {
     var duration: DurationArgument?
 
     func validate() throws {
-        if let putTotal, putTotal < 1 { throw ValidationError("--put-total is at least 1.") }
-        if let duration, duration.value == .zero { throw ValidationError("--duration is longer than 0.") }
+        if let putTotal, putTotal < 1 { throw ValidationError("--put-total must be at least 1.") }
+        if let duration, duration.value == .zero {
+            throw ValidationError("--duration must be longer than 0.")
+        }
     }
 
     func plan(clients: Int, rate: Double?) -> LoadPlan {
@@ -71,7 +73,7 @@ struct WatchCommand: ParsableCommand {
 
     func validate() throws {
         if watchPerStream < 1 || watchedKeyTotal < 1 {
-            throw ValidationError("--watch-per-stream and --watched-key-total are at least 1.")
+            throw ValidationError("--watch-per-stream and --watched-key-total must be at least 1.")
         }
         try PaceOptions.validate(putRate, "--put-rate")
         if let keySpaceSize, keySpaceSize < UInt64(watchedKeyTotal) {
@@ -113,7 +115,7 @@ struct WatchGetCommand: ParsableCommand {
     func validate() throws {
         if watchers < 1 || streams < 1 || events < 1 || watchers < streams {
             throw ValidationError(
-                "--watchers, --streams and --events are at least 1, and no stream is empty.")
+                "--watchers, --streams and --events must be at least 1, with a watcher for each stream.")
         }
     }
 

@@ -16,7 +16,7 @@ struct WatchLatencyOptions: ParsableArguments {
 
     func validate() throws {
         if watchersPerStream < 1 || watchedKeyTotal < 1 {
-            throw ValidationError("--watchers-per-stream and --watched-key-total are at least 1.")
+            throw ValidationError("--watchers-per-stream and --watched-key-total must be at least 1.")
         }
     }
 
@@ -62,7 +62,7 @@ struct WatchLatencyCommand: ParsableCommand {
     var valSize = SizeDistribution.fixed(32)
 
     func validate() throws {
-        if putRate == 0 { throw ValidationError("--put-rate is above 0.") }
+        if putRate == 0 { throw ValidationError("--put-rate must be above 0.") }
         try PaceOptions.validate(putRate, "--put-rate")
         try WatchLatencyOptions.validate(valSize)
     }

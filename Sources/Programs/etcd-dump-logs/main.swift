@@ -52,7 +52,9 @@ struct DumpLogs: ParsableCommand {
         if raw, streamDecoder != nil || entryType != EntryTypes.standard {
             throw ValidationError("raw cannot be combined with entry-type or stream-decoder.")
         }
-        if ["text", "json"].contains(format) == false { throw ValidationError("format is text or json.") }
+        if ["text", "json"].contains(format) == false {
+            throw ValidationError("format must be text or json.")
+        }
         if [raw, follow, verify, summary].count(where: \.self) > 1 {
             throw ValidationError("Only one of raw, follow, verify and summary at a time.")
         }

@@ -44,7 +44,7 @@ package final class ProfilePages: WebApplication {
     private func profile(_ query: String, _ responder: WebResponder) {
         let wanted = query.split(separator: "&").first { $0.hasPrefix("seconds=") }?.dropFirst(8)
         guard let seconds = wanted.map({ Int($0) }) ?? 30, (1...Self.secondsMax).contains(seconds) else {
-            return responder.respond(.text(400, "seconds is a number from 1 to \(Self.secondsMax)\n"))
+            return responder.respond(.text(400, "seconds must be a number from 1 to \(Self.secondsMax)\n"))
         }
         count += 1
         let number = count

@@ -24,7 +24,7 @@ struct ProxySockets: Sendable {
             return
         }
         guard let scheme = ["http://", "https://"].first(where: { rest.hasPrefix($0) }) else {
-            throw ProxyFailure("--metrics-addr is a URL, http://host:port or https://host:port, not \(rest)")
+            throw ProxyFailure("--metrics-addr must be http://host:port or https://host:port, not \(rest)")
         }
         if isMetricsSecure, !options.isSecure {
             throw ProxyFailure("--metrics-addr is an https URL, which needs --cert-file and --key-file")

@@ -35,7 +35,7 @@ struct CommonOptions: ParsableArguments {
 
     func validate() throws {
         guard let nanoseconds = GoDuration.nanoseconds(timeout), nanoseconds >= 0 else {
-            throw ValidationError("--timeout \(timeout): a duration is written as 10s or 1m30s")
+            throw ValidationError("--timeout \(timeout): give a duration such as 10s or 1m30s")
         }
     }
 
@@ -97,7 +97,7 @@ struct Completion: ParsableCommand {
     func run() throws {
         if shell == "powershell" { return Output.standard().line(PowerShellCompletion.script) }
         guard let shell = CompletionShell(rawValue: shell) else {
-            throw ValidationError("shell is bash, zsh, fish or powershell.")
+            throw ValidationError("shell must be bash, zsh, fish or powershell.")
         }
         Output.standard().line(Etcdutl.completionScript(for: shell))
     }

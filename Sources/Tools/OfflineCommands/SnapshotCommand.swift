@@ -182,7 +182,7 @@ struct Export: ParsableCommand {
     var file: String
 
     func validate() throws {
-        if format != "bbolt" { throw ValidationError("format is bbolt.") }
+        if format != "bbolt" { throw ValidationError("format must be bbolt.") }
     }
 
     func run() throws {

@@ -77,9 +77,9 @@ def test_an_endpoint_that_takes_connections_and_says_nothing_is_passed_over(serv
 
 @pytest.mark.parametrize("flags, remedy", [
     (["watch", "--duration", "5"], "such as 5s"),
-    (["watch", "--key-size", "-1"], "sizes are N, uniform:A-B"),
-    (["watch-latency", "--val-size", "many"], "sizes are N, uniform:A-B"),
-    (["kubernetes", "--val-size", "uniform:10"], "sizes are N, uniform:A-B"),
+    (["watch", "--key-size", "-1"], "give N, uniform:A-B"),
+    (["watch-latency", "--val-size", "many"], "give N, uniform:A-B"),
+    (["kubernetes", "--val-size", "uniform:10"], "give N, uniform:A-B"),
     (["mvcc", "put", "--record", "x"], "--record is for requests to a server"),
 ], ids=str)
 def test_every_command_says_what_is_allowed(flags, remedy):
@@ -94,7 +94,7 @@ def test_every_command_says_what_is_allowed(flags, remedy):
 ], ids=" ".join)
 def test_numbers_that_are_none_are_refused_by_their_flag(flags):
     status, _, errors = run("benchmark", *flags)
-    assert status == 2 and f"Error: --{'put-' * (flags[0] == 'watch-latency')}{flags[-2][2:]} is" in errors
+    assert status == 2 and f"Error: --{'put-' * (flags[0] == 'watch-latency')}{flags[-2][2:]} must be" in errors
 
 
 def test_endpoints_may_be_given_one_by_one(server):
@@ -333,14 +333,14 @@ def test_a_token_that_a_restarted_server_has_forgotten_is_renewed(guarded):
 
 
 REMEDIES = {
-    "--rate -1": "--rate is at least 0",
-    "--total -5": "--total is at least 1",
-    "--clients -1": "--clients is at least 1",
+    "--rate -1": "--rate must be from 0",
+    "--total -5": "--total must be at least 1",
+    "--clients -1": "--clients must be at least 1",
     "--duration 5": "such as 5s, 500ms or 1m30s",
     "--warm-up 1": "such as 5s, 500ms or 1m30s",
     "--dial-timeout 1": "such as 5s, 500ms or 1m30s",
     "--val-size 999999999": "none above 67108864 bytes",
-    "--key-size 0": "--key-size is at least 1",
+    "--key-size 0": "--key-size must be at least 1",
     "--key-space-size -1": "from 1 to 2^62",
     "--pid 999999999": "there is no such process",
     "--json /nonexistent/x": "/nonexistent/x: No such file or directory",

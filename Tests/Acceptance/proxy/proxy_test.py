@@ -283,7 +283,7 @@ def test_both_sides_speak_tls(tmp_path):
 @pytest.mark.parametrize("words, complaint", [
     (["start", "--listen-addr=x"], "--listen-addr must be host:port, not x"),
     (["start", "--endpoints=x"], "--endpoints: endpoint x: missing port"),
-    (["start", "--endpoints=127.0.0.1:1", "--metrics-addr=x:1"], "--metrics-addr is a URL"),
+    (["start", "--endpoints=127.0.0.1:1", "--metrics-addr=x:1"], "--metrics-addr must be http://"),
     (["start", "--cert-file=/no", "--key-file=/no"], "--cert-file: open /no: no such file"),
     (["stop"], 'unknown command "stop"'),
 ])

@@ -43,7 +43,7 @@ package struct Endpoint: Hashable, Sendable, CustomStringConvertible {
             case "http": security = .plain
             case "https": security = .secure
             default:
-                throw Problem(description: "endpoint \(text): the scheme is http, https, unix or unixs")
+                throw Problem(description: "endpoint \(text): the scheme must be http, https, unix or unixs")
             }
             rest = text[scheme.upperBound...].prefix { !"/?#".contains($0) }
             if let user = rest.lastIndex(of: "@") {
