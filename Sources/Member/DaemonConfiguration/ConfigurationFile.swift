@@ -176,6 +176,8 @@ enum ConfigurationFile {
     {
         switch flag.target {
         case .string: return try text(node, key)
+        case .choice(_, let words) where words.contains(node.text?.lowercased() ?? ""):
+            return node.text?.lowercased()
         case .choice, .urls, .urlsOrNone, .features:
             let text = try text(node, key)
             return text.isEmpty ? nil : text
@@ -215,11 +217,11 @@ enum ConfigurationFile {
         return texts
     }
 
-    /// The decimal digits of a number that `Number` can hold.
+    /// The decimal digits of a number that `Number` can hold. It may stand in quotes, as templates write it.
     private static func number<Number: FixedWidthInteger>(
         _ node: YAMLNode, _ key: String, as: Number.Type, _ type: String
     ) throws(ConfigurationFailure) -> String {
-        guard case .scalar(let scalar) = node, node.kind == "number", let digits = scalar.number else {
+        guard case .scalar(let scalar) = node, let digits = scalar.number else {
             throw mismatch(node, key, type)
         }
         guard Number(digits) != nil else { throw mismatch(node, key, type, found: "number \(digits)") }

@@ -65,9 +65,14 @@ DEFAULT = 2 << 30
     ("metrics: basic\nenable-v2: false\nauto-compaction-mode: periodic\nauto-compaction-retention: 30m\nlogger: zap\n"
      "log-outputs: [stderr]\nexperimental-initial-corrupt-check: true\nclient-transport-security: {auto-tls: false}\n"
      "peer-transport-security: {cert-file: '', client-cert-auth: false}", (DEFAULT, ["m1.etcd"])),
-    (f"{QUOTA}: _1", None), (f"{QUOTA}: '1'", None), (f"{QUOTA}: 8GB", None), (f"{QUOTA}: 1e19", None),
+    (f"{QUOTA}: _1", None), (f"{QUOTA}: 8GB", None), (f"{QUOTA}: 1e19", None),
     ("pre-vote: 1", None), ("pre-vote: tRUE", None), ("Socket-Options: {Reuse-Port: 1}", None),
     ("log-outputs: [[stderr]]", None), ("<<: [{a: 1}, 2]", None), ("data-dir:\u00a0d\nmax-wals: 1", None),
 ])
 def test_a_file_means_what_it_means_to_etcd(text, expected):
     assert [outcome(binary, text) for binary in (OURS, REAL)] == [expected] * 2
+
+
+@pytest.mark.parametrize("text, quota", [(f"{QUOTA}: '1000000000'", 10**9), ("initial-cluster-state: NEW", DEFAULT)])
+def test_a_quoted_number_and_a_choice_in_upper_case_are_taken_although_etcd_refuses_them(text, quota):
+    assert [outcome(binary, text) for binary in (OURS, REAL)] == [(quota, ["m1.etcd"]), None]

@@ -104,6 +104,17 @@ import Testing
                 + "URL scheme must be http, https, unix, or unixs: foo\n")
     }
 
+    @Test func `a number may stand in quotes, and a choice may be in upper case`() throws {
+        func read(_ text: String) -> StartCommand { start(["--config-file=/c"], files: ["/c": text]) }
+        let text = "max-txn-ops: \"200\"\nquota-backend-bytes: '1e9'\ninitial-cluster-state: EXISTING"
+        let configuration = try #require(read(text).configuration)
+        #expect(configuration.limits.txnOperationsMax == 200)
+        #expect(configuration.storage.quotaBackendBytes == 1_000_000_000)
+        #expect(configuration.cluster.initialState == .existing)
+        #expect(read("max-txn-ops: \"\"").failure?.message.contains("cannot unmarshal string") == true)
+        #expect(read("initial-cluster-state: OLD").failure?.message == "unexpected clusterState \"OLD\"")
+    }
+
     @Test func `an empty file, a JSON file and unknown keys are taken`() {
         #expect(start(["--config-file=/c"], files: ["/c": ""]).configuration != nil)
         #expect(start(["--config-file=/c"], files: ["/c": "# only a comment\n"]).configuration != nil)
