@@ -49,7 +49,7 @@ struct Uses {
         print(try await client.delete(key).deleted, try await client.get(key).count)
         // These need the calls that take `Bytes`.
         try await client.put(.init(key), .init([0]))
-        print(["a", "b"].map(Condition.exists).count, [Operation.get("a")].count)
+        print(["a", "b"].map(Condition.exists).count, [EtcdOperation.get("a")].count)
     }
 
     private func coordination(_ name: String, _ value: String) async throws {

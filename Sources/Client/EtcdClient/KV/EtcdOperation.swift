@@ -1,9 +1,6 @@
 import EtcdAPI
 import FoundationEssentials
 
-/// The shorter name, which is ambiguous in a file that imports Foundation.
-public typealias Operation = EtcdOperation
-
 /// A read or a write, alone or in a transaction.
 public struct EtcdOperation: Sendable {
     let request: RequestOp.OneOf_Request

@@ -85,7 +85,7 @@ private struct Mirror {
     let newPrefix: [UInt8]
     let operationsMax: Int
     let revision: Int64
-    private var operations: [Operation] = []
+    private var operations: [EtcdOperation] = []
     private var bytes = 0
     private let count = Count()
     private let bar = ProgressBar("mirroring", total: 0, unit: .things, isQuiet: isatty(2) == 0)
@@ -154,7 +154,7 @@ private struct Mirror {
 
     private func renamed(_ key: [UInt8]) -> [UInt8] { newPrefix + key.dropFirst(prefix.count) }
 
-    private mutating func add(_ operation: Operation, _ size: Int) async throws {
+    private mutating func add(_ operation: EtcdOperation, _ size: Int) async throws {
         if operations.count == operationsMax || bytes + size > Self.bytesMax { try await flush() }
         operations.append(operation)
         bytes += size
