@@ -44,7 +44,7 @@ extension Step {
     }
 
     private static func preview(of pair: Pair, from start: Int) -> String {
-        let (value, lease) = (pair.value, pair.lease == 0 ? "" : " (lease \(hexLease(pair.lease)))")
+        let (value, lease) = (pair.value, pair.lease == 0 ? "" : " (lease \(hexText(pair.lease)))")
         if KubernetesObject.isSecret(Array(value.prefix(previewSize))) {
             return "(a Secret of \(sizeText(UInt64(value.count))))" + lease
         }
@@ -57,6 +57,4 @@ extension Step {
         let (before, after) = (start > 0 ? "..." : "", start + part.count < value.count ? "..." : "")
         return "\(before)\(goQuoted(part))\(after) (\(sizeText(UInt64(value.count))))" + lease
     }
-
-    static func hexLease(_ lease: Int64) -> String { String(UInt64(bitPattern: lease), radix: 16) }
 }

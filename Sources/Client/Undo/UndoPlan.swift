@@ -125,7 +125,7 @@ package struct UndoPlan {
             json.object { json in
                 json.text("action", "\(step.action)")
                 json.base64("key", step.key)
-                if step.lease != 0 { json.text("lease", Step.hexLease(step.lease)) }
+                if step.lease != 0 { json.text("lease", hexText(step.lease)) }
                 let previews = step.previews
                 json.text("oldPreview", omitEmpty: previews.old ?? "")
                 json.text("newPreview", omitEmpty: previews.new ?? "")

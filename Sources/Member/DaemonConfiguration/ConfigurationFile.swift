@@ -67,9 +67,8 @@ enum ConfigurationFile {
                 let odd = key.first(where: { !$0.isASCII && ($0.properties.isWhitespace || $0 == "\u{200b}") }
                 )
             else { continue }
-            let digits = String(odd.value, radix: 16, uppercase: true)
             return "line \(number) has a no-break or other special space "
-                + "(U+\(String(repeating: "0", count: 4 - digits.count))\(digits)): replace it by a plain one"
+                + "(U+\(hexText(odd.value, width: 4).uppercased())): replace it by a plain one"
         }
         return nil
     }

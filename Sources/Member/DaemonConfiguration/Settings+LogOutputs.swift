@@ -1,4 +1,3 @@
-import GoFlags
 import Wire
 
 extension Settings {
@@ -19,7 +18,7 @@ extension Settings {
         var path = output.dropFirst("file:".count)
         if path.hasPrefix("//") { path = path.dropFirst(2).trimmingPrefix("localhost") }
         guard path.hasPrefix("/"), !path.contains(where: "?#".contains),
-            let bytes = GoValue.unescaped(String(path))
+            let bytes = percentDecoded(path.utf8)
         else {
             throw .invalid(
                 "--log-outputs: \(goQuoted(output)) is not of the form file:///PATH. Give a plain path")

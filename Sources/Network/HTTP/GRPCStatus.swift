@@ -1,3 +1,5 @@
+import Wire
+
 /// The status codes of gRPC, by their numbers on the wire.
 package enum GRPCCode: UInt8, Sendable, Hashable, CaseIterable {
     case ok = 0
@@ -55,7 +57,7 @@ package struct GRPCStatus: Error, Sendable, Hashable {
             if Self.isPlain(byte) {
                 encoded.append(byte)
             } else {
-                encoded += [0x25, Self.hex(byte >> 4), Self.hex(byte & 15)]
+                encoded += "%\(hexByte(byte).uppercased())".utf8
             }
         }
         return encoded
@@ -66,8 +68,8 @@ package struct GRPCStatus: Error, Sendable, Hashable {
         var plain: [UInt8] = []
         var index = 0
         while index < value.count {
-            if value[index] == 0x25, index + 2 < value.count, let high = nibble(value[index + 1]),
-                let low = nibble(value[index + 2])
+            if value[index] == 0x25, index + 2 < value.count, let high = hexDigit(value[index + 1]),
+                let low = hexDigit(value[index + 2])
             {
                 plain.append(high << 4 | low)
                 index += 3
@@ -79,18 +81,7 @@ package struct GRPCStatus: Error, Sendable, Hashable {
         return String(decoding: plain, as: UTF8.self)
     }
 
-    private static func nibble(_ hex: UInt8) -> UInt8? {
-        switch hex {
-        case 0x30...0x39: hex - 0x30
-        case 0x41...0x46: hex - 0x37
-        case 0x61...0x66: hex - 0x57
-        default: nil
-        }
-    }
-
     private static func isPlain(_ byte: UInt8) -> Bool { byte >= 0x20 && byte <= 0x7e && byte != 0x25 }
-
-    private static func hex(_ nibble: UInt8) -> UInt8 { nibble < 10 ? 0x30 + nibble : 0x37 + nibble }
 }
 
 extension GRPCStatus {

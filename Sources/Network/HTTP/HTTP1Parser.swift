@@ -1,3 +1,5 @@
+import Wire
+
 /// The request line and headers of an HTTP/1.1 request.
 struct HTTP1Head {
     var method = ""
@@ -234,18 +236,9 @@ struct HTTP1Parser {
             }
             digits += 1
             if digits > 15 { throw .bodyTooLarge }
-            size = size << 4 | digit
+            size = size << 4 | Int(digit)
         }
         if digits == 0 { throw .malformed("malformed chunked encoding") }
         return size
-    }
-
-    private func hexDigit(_ byte: UInt8) -> Int? {
-        switch byte {
-        case UInt8(ascii: "0")...UInt8(ascii: "9"): Int(byte) - 0x30
-        case UInt8(ascii: "a")...UInt8(ascii: "f"): Int(byte) - 0x57
-        case UInt8(ascii: "A")...UInt8(ascii: "F"): Int(byte) - 0x37
-        default: nil
-        }
     }
 }

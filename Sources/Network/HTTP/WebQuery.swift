@@ -1,3 +1,5 @@
+import Wire
+
 /// The parameters behind `?`, decoded as Go's `url.ParseQuery` does.
 package struct WebQuery: Equatable {
     private var pairs: [(name: String, value: String)] = []
@@ -22,20 +24,9 @@ package struct WebQuery: Equatable {
 
     /// `+` is a blank, `%41` a byte; nil where a percent sign lacks its two digits.
     private static func decode(_ text: Substring) -> String? {
-        var bytes: [UInt8] = []
-        var rest = text.utf8[...]
-        while let byte = rest.popFirst() {
-            switch byte {
-            case UInt8(ascii: "+"): bytes.append(0x20)
-            case UInt8(ascii: "%"):
-                let digits = Substring(rest.prefix(2))
-                guard digits.utf8.count == 2, let value = UInt8(digits, radix: 16) else { return nil }
-                bytes.append(value)
-                rest = rest.dropFirst(2)
-            default: bytes.append(byte)
-            }
+        percentDecoded(text.utf8.map { $0 == UInt8(ascii: "+") ? 0x20 : $0 }).map {
+            String(decoding: $0, as: UTF8.self)
         }
-        return String(decoding: bytes, as: UTF8.self)
     }
 
     package static func == (a: Self, b: Self) -> Bool { a.pairs.elementsEqual(b.pairs) { $0 == $1 } }

@@ -1,5 +1,6 @@
 import COpenSSL
 import Glibc
+import Wire
 
 /// Certificates, keys and rules, as their files were when they were read. The connections of every loop share
 /// them, and a connection keeps the ones that it began with.
@@ -195,9 +196,8 @@ import Glibc
 
     /// The refusal for the first of these serial numbers that is revoked, or nil.
     func revocation(among serials: [[UInt8]]) -> TLSError? {
-        serials.first(where: revoked.contains).map { serial in
-            let digits = serial.map { String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }
-            return .refused("transport: certificate serial \(digits.joined()) revoked")
+        serials.first(where: revoked.contains).map {
+            .refused("transport: certificate serial \(hexText($0)) revoked")
         }
     }
 

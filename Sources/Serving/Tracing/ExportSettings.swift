@@ -36,7 +36,7 @@ package struct ExportSettings: Sendable {
         }
 
         for (key, value) in Self.pairs(variable("RESOURCE_ATTRIBUTES")) {
-            attributes[key] = GoValue.unescaped(value).map { String(decoding: $0, as: UTF8.self) } ?? value
+            attributes[key] = percentDecoded(value.utf8).map { String(decoding: $0, as: UTF8.self) } ?? value
         }
         for (name, value) in Self.pairs(exporter("HEADERS")) { addHeader(name.lowercased(), value) }
         let (certificate, key) = (exporter("CLIENT_CERTIFICATE"), exporter("CLIENT_KEY"))
@@ -55,7 +55,7 @@ package struct ExportSettings: Sendable {
     /// Keeps a header that gRPC can carry. The value of a name that ends in `-bin` is sent in base64.
     private mutating func addHeader(_ name: String, _ escaped: String) {
         guard name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }),
-            !Self.reserved.contains(name), !name.hasPrefix("grpc-"), let bytes = GoValue.unescaped(escaped)
+            !Self.reserved.contains(name), !name.hasPrefix("grpc-"), let bytes = percentDecoded(escaped.utf8)
         else { return }
         let value = GoValue.trimmed(String(decoding: bytes, as: UTF8.self))
         if name.hasSuffix("-bin") {

@@ -1,3 +1,5 @@
+import Wire
+
 /// The span of a caller, from its header `traceparent` (W3C Trace Context, level 1):
 ///
 ///     00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01
@@ -17,10 +19,10 @@ package struct TraceParent: Equatable, Sendable {
     package init?(header: [UInt8]) {
         let dash = UInt8(ascii: "-")
         guard header.count >= 55, header[2] == dash, header[35] == dash, header[52] == dash,
-            let version = Self.number(header[0..<2]), version != 255,
+            let version = lowerHexNumber(header[0..<2]), version != 255,
             header.count == 55 || version > 0 && header[55] == dash,
-            let high = Self.number(header[3..<19]), let low = Self.number(header[19..<35]),
-            let span = Self.number(header[36..<52]), let flags = Self.number(header[53..<55]),
+            let high = lowerHexNumber(header[3..<19]), let low = lowerHexNumber(header[19..<35]),
+            let span = lowerHexNumber(header[36..<52]), let flags = lowerHexNumber(header[53..<55]),
             high != 0 || low != 0, span != 0
         else { return nil }
         self.init(trace: TraceID(high: high, low: low), span: span, isSampled: flags & 1 == 1)
@@ -31,18 +33,5 @@ package struct TraceParent: Equatable, Sendable {
     package static func state(header: [UInt8]?) -> [UInt8] {
         guard let header, header.allSatisfy({ (0x20...0x7e).contains($0) }) else { return [] }
         return header
-    }
-
-    /// Hexadecimal, in lower case.
-    private static func number(_ digits: ArraySlice<UInt8>) -> UInt64? {
-        var number: UInt64 = 0
-        for digit in digits {
-            switch digit {
-            case UInt8(ascii: "0")...UInt8(ascii: "9"): number = number << 4 | UInt64(digit - 0x30)
-            case UInt8(ascii: "a")...UInt8(ascii: "f"): number = number << 4 | UInt64(digit - 0x61 + 10)
-            default: return nil
-            }
-        }
-        return number
     }
 }

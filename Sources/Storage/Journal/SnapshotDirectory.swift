@@ -1,4 +1,5 @@
 import Raft
+import Wire
 
 /// The `.snap` files of a member, `<term>-<index>.snap` in sixteen hexadecimal digits each (`member/snap`).
 ///
@@ -166,7 +167,7 @@ package struct SnapshotDirectory: Sendable {
     private static let temporaryPrefix = "tmp"
 
     package static func name(of id: EntryID) -> String {
-        hex16(id.term.rawValue) + "-" + hex16(id.index.rawValue) + suffix
+        hexText(id.term.rawValue, width: 16) + "-" + hexText(id.index.rawValue, width: 16) + suffix
     }
 
     func list() throws(JournalError) -> Set<String> {

@@ -1,4 +1,5 @@
 import Raft
+import Wire
 
 /// How far a log has been synced at least, as the file `synced` beside its segments tells.
 ///
@@ -86,7 +87,8 @@ package struct LogShortfall: Equatable, Sendable, CustomStringConvertible {
             switch evidence {
             case .records(let end): "it was synced up to offset \(end)"
             case .size(let size): "the file is cut: it had \(size) bytes"
-            case .segment(let sequence): "it went on in segment \(hex16(sequence)), which is missing"
+            case .segment(let sequence):
+                "it went on in segment \(hexText(sequence, width: 16)), which is missing"
             }
         return "the WAL ends in \(path) at offset \(offset), but \(more)"
     }

@@ -1,3 +1,5 @@
+import Wire
+
 /// Why a value was not taken, in the words Go's parsers use for it.
 package struct ValueError: Error, Equatable {
     package let text: String
@@ -78,15 +80,6 @@ package enum GoValue {
         return digits.filter { $0 != underscore }
     }
 
-    package static func hexDigit(_ byte: UInt8) -> Int? {
-        switch byte {
-        case UInt8(ascii: "0")...UInt8(ascii: "9"): Int(byte) - 48
-        case UInt8(ascii: "a")...UInt8(ascii: "f"): Int(byte) - 87
-        case UInt8(ascii: "A")...UInt8(ascii: "F"): Int(byte) - 55
-        default: nil
-        }
-    }
-
     /// Comma-separated words without the spaces around them; each once, in order.
     package static func words(_ text: String) -> [String] {
         var words: [String] = []
@@ -112,22 +105,5 @@ package enum GoValue {
         while scalars.first?.properties.isWhitespace == true { scalars.removeFirst() }
         while scalars.last?.properties.isWhitespace == true { scalars.removeLast() }
         return String(Substring(scalars))
-    }
-
-    /// The bytes of a text with escapes such as `%20`; nil if a `%` begins none.
-    package static func unescaped(_ text: String) -> [UInt8]? {
-        var rest = text.utf8[...]
-        var bytes: [UInt8] = []
-        while let byte = rest.popFirst() {
-            guard byte == UInt8(ascii: "%") else {
-                bytes.append(byte)
-                continue
-            }
-            guard let high = rest.popFirst().flatMap(hexDigit),
-                let low = rest.popFirst().flatMap(hexDigit)
-            else { return nil }
-            bytes.append(UInt8(high << 4 | low))
-        }
-        return bytes
     }
 }

@@ -43,11 +43,6 @@ package func appendProtoQuoted(_ bytes: [UInt8], to text: inout [UInt8]) {
     }
 }
 
-/// Lower-case hexadecimal, two digits a byte.
-package func hexText(_ bytes: some Collection<UInt8>) -> String {
-    bytes.reduce(into: "") { $0 += hexByte($1) }
-}
-
 /// `text`, with blanks before it up to `width` characters.
 package func padded(_ text: String, _ width: Int) -> String {
     String(repeating: " ", count: max(0, width - text.utf8.count)) + text

@@ -24,7 +24,7 @@ struct VisibleText {
                 output += bytes[place..<end]
                 place = end
             } else {
-                output += "\\x\(hexText([bytes[place]]))".utf8
+                output += "\\x\(hexByte(bytes[place]))".utf8
                 place += 1
             }
         }

@@ -53,9 +53,7 @@ func isPrintable(_ scalar: Unicode.Scalar) -> Bool {
 
 /// `\uNNNN`, or `\UNNNNNNNN` beyond the basic plane.
 private func unicodeEscape(_ scalar: Unicode.Scalar) -> String {
-    let digits = String(scalar.value, radix: 16)
-    let width = scalar.value > 0xffff ? 8 : 4
-    return (width == 8 ? "\\U" : "\\u") + String(repeating: "0", count: width - digits.count) + digits
+    scalar.value > 0xffff ? "\\U" + hexText(scalar.value, width: 8) : "\\u" + hexText(scalar.value, width: 4)
 }
 
 /// Bytes of the valid UTF-8 sequence at `position`; 0 when there is none.
@@ -71,10 +69,4 @@ private func utf8Length(_ bytes: [UInt8], at position: Int) -> Int {
     guard position + length <= bytes.count else { return 0 }
     let slice = bytes[position..<(position + length)]
     return String(validating: slice, as: UTF8.self) == nil ? 0 : length
-}
-
-/// Two hexadecimal digits.
-package func hexByte(_ byte: UInt8) -> String {
-    let digits = String(byte, radix: 16)
-    return byte < 16 ? "0" + digits : digits
 }

@@ -154,9 +154,7 @@ package struct JSONCursor {
     }
 
     private func hexadecimal(_ place: Int) -> UInt32 {
-        json[place..<place + 4].reduce(0) { value, byte in
-            value << 4 | UInt32(byte < 0x40 ? byte - 0x30 : (byte | 0x20) - 0x57)
-        }
+        json[place..<place + 4].reduce(0) { $0 << 4 | UInt32(hexDigit($1) ?? 0) }
     }
 
     // Errors.

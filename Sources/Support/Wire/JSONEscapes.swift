@@ -67,7 +67,7 @@ extension JSONEscapes {
     private func escape(_ character: some Collection<UInt8>) -> String {
         guard character.count == 1, let byte = character.first else {
             let value = scalar(character).value
-            return "\\u" + hexByte(UInt8(value >> 8)) + hexByte(UInt8(value & 0xff))
+            return "\\u" + hexText(value, width: 4)
         }
         switch byte {
         case UInt8(ascii: "\""): return "\\\""

@@ -84,7 +84,7 @@ package struct JSONScanner {
             default: throw refusal(byte, "in string escape code")
             }
         case .unicode(let left):
-            guard isHexadecimal(byte) else { throw refusal(byte, "in \\u hexadecimal character escape") }
+            guard hexDigit(byte) != nil else { throw refusal(byte, "in \\u hexadecimal character escape") }
             state = left == 1 ? .text : .unicode(left - 1)
         case .literal(let text, let place):
             let expected = text.byte(place)
@@ -180,10 +180,6 @@ package struct JSONScanner {
             state = .exponent
         }
         return true
-    }
-
-    private func isHexadecimal(_ byte: UInt8) -> Bool {
-        byte >= 0x30 && byte <= 0x39 || byte | 0x20 >= 0x61 && byte | 0x20 <= 0x66
     }
 
     private func refusal(_ byte: UInt8, _ context: String) -> MalformedJSON {

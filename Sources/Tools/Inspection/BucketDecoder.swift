@@ -51,9 +51,8 @@ enum BucketDecoder {
 
     private static func lease(_ value: borrowing RawSpan) -> String? {
         guard let lease = try? LeaseRecord(decoding: value) else { return nil }
-        let id = String(UInt64(bitPattern: lease.id), radix: 16)
-        let padded = String(repeating: "0", count: 16 - id.utf8.count) + id
-        return "lease ID=\(padded), TTL=\(lease.ttl)s, remaining TTL=\(lease.remainingTTL)s"
+        let id = hexText(lease.id, width: 16)
+        return "lease ID=\(id), TTL=\(lease.ttl)s, remaining TTL=\(lease.remainingTTL)s"
     }
 
     private static func auth(_ key: [UInt8], _ value: [UInt8]) -> String? {

@@ -1,6 +1,7 @@
 import Journal
 import Raft
 import Terminal
+import Wire
 
 /// What is wrong with a log, said so that somebody can find it: `file:offset` of the first bad byte, what is
 /// there and what was expected.
@@ -57,7 +58,8 @@ package struct LogDamage: Equatable, Sendable, CustomStringConvertible {
         case .sequenceGap(let directory, let expected, let found):
             (path, offset) = (directory, nil)
             text =
-                "segment \(hexName(expected))-*.wal is missing: the next one is \(hexName(found))-*.wal "
+                "segment \(hexText(expected, width: 16))-*.wal is missing: "
+                + "the next one is \(hexText(found, width: 16))-*.wal "
                 + "(wal: file sequence numbers do not increase continuously)"
         case .metadataConflict(let path, let record):
             (self.path, offset) = (path, record)
@@ -163,8 +165,3 @@ private func split(_ path: String) -> (directory: String, name: String) {
 }
 
 private func hex(_ value: UInt32) -> String { "0x" + String(value, radix: 16) }
-
-private func hexName(_ value: UInt64) -> String {
-    let digits = String(value, radix: 16)
-    return String(repeating: "0", count: 16 - digits.utf8.count) + digits
-}

@@ -129,7 +129,7 @@ package struct SnapshotDump {
             guard let record = live[key]?.record else { continue }
             output.line(
                 "\(goQuoted(key))\t\(record.modRevision)\t\(record.createRevision)\t\(record.version)\t"
-                    + "\(Self.hexLease(record))\t\(record.value.count)")
+                    + "\(hexText(record.lease))\t\(record.value.count)")
         }
     }
 
@@ -143,17 +143,13 @@ package struct SnapshotDump {
                 output.line("rev=\(revision.main)/\(revision.sub) deleted")
             } else {
                 let lease =
-                    record.lease == 0 ? "" : " lease=\(Self.hexLease(record))"
+                    record.lease == 0 ? "" : " lease=\(hexText(record.lease))"
                 output.line(
                     "rev=\(revision.main)/\(revision.sub) created=\(record.createRevision) "
                         + "ver=\(record.version)\(lease) val=\(goQuoted(record.value))")
             }
         }
         return count > 0
-    }
-
-    private static func hexLease(_ record: StoredKeyValue) -> String {
-        String(UInt64(bitPattern: record.lease), radix: 16)
     }
 
     /// Every record as a JSON object, one a line; keys and values in base64.

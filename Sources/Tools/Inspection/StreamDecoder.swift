@@ -1,5 +1,6 @@
 import Glibc
 import Terminal
+import Wire
 
 /// An external program that decodes entries: one line of hexadecimal digits in, one line `STATUS|DATA` out.
 final class StreamDecoder {

@@ -1,5 +1,6 @@
 import CPlatform
 import Raft
+import Wire
 
 /// The beginning of every file of an archive. docs/formats.md has its bytes and those of the blocks behind.
 package struct FileHeader: Equatable, Sendable {
@@ -100,9 +101,9 @@ enum FileName: Hashable, Sendable {
 
     var text: String {
         switch self {
-        case .base(let index): hexadecimal(index.rawValue) + ".base"
+        case .base(let index): hexText(index.rawValue, width: 16) + ".base"
         case .entries(let first, let last):
-            hexadecimal(first.rawValue) + "-" + hexadecimal(last.rawValue) + ".entries"
+            hexText(first.rawValue, width: 16) + "-" + hexText(last.rawValue, width: 16) + ".entries"
         }
     }
 
@@ -117,12 +118,6 @@ enum FileName: Hashable, Sendable {
         case .base(let index), .entries(_, let index): index
         }
     }
-}
-
-/// Sixteen digits.
-func hexadecimal(_ value: UInt64) -> String {
-    let digits = String(value, radix: 16)
-    return String(repeating: "0", count: 16 - digits.utf8.count) + digits
 }
 
 func crc32c(_ before: UInt32, _ bytes: ArraySlice<UInt8>) -> UInt32 {

@@ -1,4 +1,5 @@
 import Journal
+import Wire
 
 /// The ids in the path of a run: `<cluster>/<time>-<member>-<tag>`. The tag is that of a data directory.
 ///
@@ -39,7 +40,9 @@ extension Route {
     /// Writes the tag of a data directory that is restored along this route.
     package func writeTag(at path: String, random: UInt64, on disk: any Disk) throws(DiskError) {
         guard let source = run.writer else { return }
-        let halves = [String(source.tag), hexadecimal(random)].map { $0.suffix(Writer.inheritedDigits) }
+        let halves = [String(source.tag), hexText(random, width: 16)].map {
+            $0.suffix(Writer.inheritedDigits)
+        }
         try ArchiveSettings.write(tag: halves.joined(), at: path, on: disk)
     }
 }

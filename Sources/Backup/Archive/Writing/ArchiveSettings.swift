@@ -1,6 +1,7 @@
 import Glibc
 import Journal
 import Raft
+import Wire
 
 /// Where a member archives, and who it is.
 package struct ArchiveSettings: Sendable {
@@ -33,8 +34,8 @@ package struct ArchiveSettings: Sendable {
             try disk.read(old.file, at: 0, count: 16, into: &bytes)
         }
         let text = String(decoding: bytes, as: UTF8.self)
-        if UInt64(text, radix: 16).map(hexadecimal) == text { return text }
-        let tag = hexadecimal(UInt64.random(in: .min ... .max))
+        if UInt64(text, radix: 16).map({ hexText($0, width: 16) }) == text { return text }
+        let tag = hexText(UInt64.random(in: .min ... .max), width: 16)
         try write(tag: tag, at: path, on: disk)
         return tag
     }

@@ -1,3 +1,5 @@
+import Wire
+
 /// A queue whose items go to workers first in, first out. An item stays in the store until its work is done,
 /// and returns to its place if its worker fails or dies. So each item is worked on at least once.
 ///
@@ -23,8 +25,8 @@ public struct WorkQueue: Sendable {
     public func add(_ value: Bytes) async throws(EtcdError) {
         // Each addition raises the revision, which so orders the items without a counter to compete for.
         let revision = String(try await client.read(.key(items), within: client.timeout).revision)
-        let padding = String(repeating: "0", count: String(Int64.max).count - revision.count)
-        let key = Bytes(items.array + "\(padding)\(revision)-\(UInt64.random(in: 0 ... .max))".utf8)
+        let place = zeroPadded(revision, to: String(Int64.max).count)
+        let key = Bytes(items.array + "\(place)-\(UInt64.random(in: 0 ... .max))".utf8)
         _ = try await client.retrying(within: client.timeout) { () async throws(EtcdError) in
             try await client.put(key, value)
         }

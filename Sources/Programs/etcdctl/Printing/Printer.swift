@@ -93,8 +93,7 @@ final class Printer {
     }
 
     private static func escaped(_ bytes: some Collection<UInt8>) -> [UInt8] {
-        let digits = Array("0123456789abcdef".utf8)
-        return bytes.flatMap { [0x5c, 0x78, digits[Int($0 >> 4)], digits[Int($0 & 15)]] }
+        bytes.reduce(into: []) { $0 += "\\x\(hexByte($1))".utf8 }
     }
 
     // Pieces of the fields format.
@@ -129,10 +128,7 @@ final class Printer {
 }
 
 /// The number of a lease as everybody types it.
-func leaseText(_ number: Int64) -> String {
-    let digits = String(UInt64(bitPattern: number), radix: 16)
-    return String(repeating: "0", count: 16 - digits.count) + digits
-}
+func leaseText(_ number: Int64) -> String { hexText(number, width: 16) }
 
 /// JSON as Go's encoder writes etcd's answers: fields in the order of their numbers, empty ones left out.
 extension JSONWriter {

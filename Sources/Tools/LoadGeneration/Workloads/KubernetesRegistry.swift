@@ -1,4 +1,5 @@
 import Invariants
+import Wire
 
 /// The keys of a cluster: pods first, then the lease objects of its nodes.
 package struct KubernetesRegistry {
@@ -21,8 +22,7 @@ package struct KubernetesRegistry {
     /// The key of an object below `count`.
     func name(_ object: Int) -> [UInt8] {
         let number = object < pods ? object : object - pods
-        let digits = String(number)
-        let padded = String(repeating: "0", count: max(0, 8 - digits.utf8.count)) + digits
+        let padded = zeroPadded(String(number), to: 8)
         let kind = object < pods ? "pods/namespace-\(number % 50)/pod-" : "leases/kube-node-lease/node-"
         return prefix + Array("\(kind)\(padded)".utf8)
     }

@@ -1,5 +1,6 @@
 import EtcdAPI
 import EtcdClient
+import Wire
 
 /// A recorded load: a line per request, in the order they began.
 ///
@@ -58,10 +59,7 @@ package struct RequestLog: Sendable {
 
     /// The log's line for an entry, with its line feed.
     package static func line(_ entry: Entry) -> String {
-        var digits = ""
-        for byte in entry.message {
-            digits += (byte < 16 ? "0" : "") + String(byte, radix: 16)
-        }
+        let digits = hexText(entry.message)
         return "\(entry.microseconds) \(entry.method.path) \(digits.isEmpty ? "-" : digits)\n"
     }
 
@@ -73,18 +71,10 @@ package struct RequestLog: Sendable {
         guard utf8.count % 2 == 0 else { return nil }
         var bytes: [UInt8] = []
         for place in stride(from: 0, to: utf8.count, by: 2) {
-            guard let high = nibble(utf8[place]), let low = nibble(utf8[place + 1]) else { return nil }
-            bytes.append(high << 4 | low)
+            guard let byte = lowerHexNumber(utf8[place..<place + 2]) else { return nil }
+            bytes.append(UInt8(byte))
         }
         return bytes
-    }
-
-    private static func nibble(_ digit: UInt8) -> UInt8? {
-        switch digit {
-        case UInt8(ascii: "0")...UInt8(ascii: "9"): digit - UInt8(ascii: "0")
-        case UInt8(ascii: "a")...UInt8(ascii: "f"): digit - UInt8(ascii: "a") + 10
-        default: nil
-        }
     }
 }
 
