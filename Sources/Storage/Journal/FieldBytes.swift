@@ -1,3 +1,5 @@
+import Wire
+
 /// A few varint fields in place: at most three scalars and the tag of a bytes field (44 bytes).
 struct FieldBytes {
     /// Meaningful up to `count`.
@@ -15,13 +17,9 @@ struct FieldBytes {
     }
 
     private mutating func appendVarint(_ value: UInt64) {
-        var rest = value
-        while rest >= 0x80 {
-            storage[count] = UInt8(truncatingIfNeeded: rest) | 0x80
+        for byte in VarintBytes(value) {
+            storage[count] = byte
             count += 1
-            rest >>= 7
         }
-        storage[count] = UInt8(truncatingIfNeeded: rest)
-        count += 1
     }
 }

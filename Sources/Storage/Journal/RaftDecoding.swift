@@ -160,14 +160,8 @@ extension WireField {
         case .bytes(let range):
             var rest = range.lowerBound
             while rest < range.upperBound {
-                var id: UInt64 = 0, shift: UInt64 = 0, byte: UInt8 = 0x80
-                while byte >= 0x80 {
-                    guard rest < range.upperBound, shift < 70 else { throw .field(number) }
-                    byte = unsafe bytes.unsafeLoad(fromByteOffset: rest, as: UInt8.self)
-                    id |= UInt64(byte & 0x7f) &<< shift
-                    shift += 7
-                    rest += 1
-                }
+                let id = try? WireCursor.varint(in: bytes.extracting(first: range.upperBound), at: &rest)
+                guard let id else { throw .field(number) }
                 list.append(MemberID(id))
             }
         case .fixed32, .fixed64: throw .field(number)

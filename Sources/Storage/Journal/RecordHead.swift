@@ -1,4 +1,5 @@
 import Raft
+import Wire
 
 /// The start of a walpb.Record: everything before its data.
 struct RecordHead: Equatable {
@@ -32,16 +33,12 @@ struct RecordHead: Equatable {
             if number == 2, tag != 0x10 { continue }  // etcd's main leaves a zero checksum out
             guard tag == (number == 3 ? 0x1a : number << 3) else { return .damaged }
             position += 1
-            var value: UInt64 = 0, shift: UInt64 = 0, byte: UInt8 = 0x80
-            while byte >= 0x80 {
-                guard position < bytes.byteCount else { return .incomplete }
-                guard shift < 63 else { return .damaged }
-                byte = unsafe bytes.unsafeLoad(fromByteOffset: position, as: UInt8.self)
-                guard byte != 0 || shift == 0 else { return .damaged }
-                value |= UInt64(byte & 0x7f) << shift
-                shift += 7
-                position += 1
+            let start = position
+            let value: UInt64
+            do throws(WireError) { value = try WireCursor.varint(in: bytes, at: &position) } catch {
+                return error == .truncated(offset: start) ? .incomplete : .damaged
             }
+            guard value < 1 << 63, position - start == varintSize(value) else { return .damaged }
             switch number {
             case 1: head.kind = value
             case 2:

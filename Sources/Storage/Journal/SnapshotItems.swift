@@ -78,15 +78,12 @@ struct ItemReader {
     }
 
     mutating func varint() throws(SnapshotFault) -> Int {
-        var value = 0, shift = 0
-        while position < bytes.count, shift < 56 {
-            let byte = bytes[position]
-            position += 1
-            value |= Int(byte & 0x7f) << shift
-            if byte < 0x80 { return value }
-            shift += 7
-        }
-        throw .encoding
+        var end = position
+        // The span ends with the call.
+        let value = try? unsafe WireCursor.varint(in: bytes.span.bytes, at: &end)
+        position = end
+        guard let value, value < 1 << 56 else { throw .encoding }
+        return Int(value)
     }
 
     private mutating func take(_ count: Int) throws(SnapshotFault) -> Range<Int> {

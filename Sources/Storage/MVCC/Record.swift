@@ -56,14 +56,7 @@ struct RecordFields {
         count += 1
     }
 
-    private mutating func varint(_ value: UInt64) {
-        var rest = value
-        while rest >= 0x80 {
-            byte(UInt8(truncatingIfNeeded: rest) | 0x80)
-            rest >>= 7
-        }
-        byte(UInt8(truncatingIfNeeded: rest))
-    }
+    private mutating func varint(_ value: UInt64) { for each in VarintBytes(value) { byte(each) } }
 
     mutating func number(_ field: UInt8, _ value: Int64) {
         guard value != 0 else { return }

@@ -40,7 +40,7 @@
     @usableFromInline let end: Int?
 
     /// Reads from the start to the end of the bytes.
-    package init() {
+    @inlinable package init() {
         offset = 0
         end = nil
     }
@@ -85,6 +85,16 @@
         default:
             throw .malformed(offset: start)
         }
+    }
+
+    /// Reads the varint at `position`, which is no field of a message, and moves `position` behind it.
+    @inlinable package static func varint(
+        in bytes: borrowing RawSpan, at position: inout Int
+    ) throws(WireError) -> UInt64 {
+        var cursor = WireCursor()
+        cursor.offset = position
+        defer { position = cursor.offset }
+        return try cursor.varint(in: bytes, end: bytes.byteCount, fieldStart: position)
     }
 
     /// Tags, short lengths and small numbers are one byte.

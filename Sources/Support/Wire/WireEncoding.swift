@@ -62,12 +62,7 @@ extension [UInt8] {
 extension OutputSpan<UInt8> {
     @_lifetime(self: copy self)
     @inlinable package mutating func appendVarint(_ value: UInt64) {
-        var rest = value
-        while rest >= 0x80 {
-            append(UInt8(truncatingIfNeeded: rest) | 0x80)
-            rest >>= 7
-        }
-        append(UInt8(truncatingIfNeeded: rest))
+        for byte in VarintBytes(value) { append(byte) }
     }
 
     /// A varint field, left out when zero (proto3).
@@ -76,6 +71,19 @@ extension OutputSpan<UInt8> {
         if value == 0 { return }
         appendVarint(UInt64(number) << 3)
         appendVarint(value)
+    }
+}
+
+/// The bytes of a number as a varint: seven bits in each, the lowest first. It allocates nothing.
+@usableFromInline package struct VarintBytes: Sequence, IteratorProtocol {
+    @usableFromInline var rest: UInt64?
+
+    @inlinable package init(_ value: UInt64) { rest = value }
+
+    @inlinable package mutating func next() -> UInt8? {
+        guard let value = rest else { return nil }
+        rest = value < 0x80 ? nil : value >> 7
+        return UInt8(truncatingIfNeeded: value) | (value < 0x80 ? 0 : 0x80)
     }
 }
 
@@ -98,11 +106,6 @@ extension RawSpan {
     invariant(
         bytes.count == varintSize(value),
         "The room for a varint does not have the size that the number needs.")
-    var rest = value
-    // One byte for each 7 bits, as counted.
-    for index in 0..<bytes.count - 1 {
-        unsafe bytes[index] = UInt8(truncatingIfNeeded: rest) | 0x80
-        rest >>= 7
-    }
-    unsafe bytes[bytes.count - 1] = UInt8(rest)
+    // There is a place for each byte, as checked.
+    for (index, byte) in VarintBytes(value).enumerated() { unsafe bytes[index] = byte }
 }

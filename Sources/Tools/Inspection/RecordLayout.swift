@@ -1,4 +1,5 @@
 import Journal
+import Wire
 
 /// Where the parts of one record lie, read from the file without believing its checksum.
 struct RecordLayout {
@@ -87,15 +88,9 @@ struct RecordLayout {
         }
 
         private mutating func varint() -> UInt64? {
-            var (value, shift) = (0 as UInt64, 0 as UInt64)
-            while position < bytes.count, shift < 64 {
-                let byte = bytes[position]
-                position += 1
-                value |= UInt64(byte & 0x7f) << shift
-                if byte < 0x80 { return value }
-                shift += 7
-            }
-            return nil
+            let bytes = bytes
+            // The span ends with the call.
+            return try? unsafe WireCursor.varint(in: bytes.span.bytes, at: &position)
         }
     }
 }

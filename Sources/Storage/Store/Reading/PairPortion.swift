@@ -85,8 +85,9 @@ struct PairPortion {
         if offset == 0 {
             unsafe buffer[0] = tag
         } else if offset < headSize {
-            let digit = UInt8(match.size >> (7 * (offset - 1)) & 0x7f)
-            unsafe buffer[0] = offset + 1 < headSize ? digit | 0x80 : digit
+            for (place, byte) in zip(1..., VarintBytes(UInt64(match.size))) where place == offset {
+                unsafe buffer[0] = byte
+            }
         } else {
             count = min(buffer.count, match.fieldSize - offset)
             let (record, start) = try unsafe (selection.find(match), offset - headSize)

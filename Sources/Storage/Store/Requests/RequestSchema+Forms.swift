@@ -155,12 +155,10 @@ extension ArraySlice<UInt8> {
     }
 
     private mutating func popVarint() -> UInt64? {
-        var value: UInt64 = 0
-        for shift in stride(from: 0 as UInt64, to: 64, by: 7) {
-            guard let byte = popFirst() else { return nil }
-            value |= UInt64(byte & 0x7f) << shift
-            if byte < 0x80 { return value }
-        }
-        return nil
+        var size = 0
+        // The span ends with the call.
+        let value = try? unsafe WireCursor.varint(in: span.bytes, at: &size)
+        removeFirst(size)
+        return value
     }
 }
