@@ -135,13 +135,15 @@ subject(
             swiftSettings: common),
         module("FileOwner", []),
         module("GoFlags", ["Wire"]),
+        module("Notation", ["GoFlags", "Wire"]),
         module("Terminal", ["GoFlags", "Wire", "CPlatform", arguments]),
-        module("Telemetry", ["FileOwner", "Wire", "CPlatform", "CZlib", logging]),
+        module("Telemetry", ["FileOwner", "Wire", "CPlatform", "CZlib", "Notation", logging]),
         tests("InvariantsTests", ["Invariants"]),
         tests("WireTests", ["Wire"]),
         tests("EtcdAPITests", ["EtcdAPI", protobuf]),
         tests("FileOwnerTests", ["FileOwner"]),
         tests("GoFlagsTests", ["GoFlags"]),
+        tests("NotationTests", ["Notation", "GoFlags"]),
         tests("TerminalTests", ["Terminal", "Wire", arguments]),
         tests("TelemetryTests", ["Telemetry", logging]),
     ])
@@ -161,7 +163,7 @@ subject(
         module("HPACK", []),
         module("Scheduling", [deque]),
         module("Net", ["CPlatform", heap]),
-        module("TLS", ["FileOwner", "Net", "COpenSSL", "CPlatform", "Wire"]),
+        module("TLS", ["FileOwner", "Net", "COpenSSL", "CPlatform", "Wire", "Notation"]),
         module("HTTP", ["HPACK", "CZlib", "Net", "Wire", "CPlatform", "Scheduling", deque]),
         tests("HPACKTests", ["HPACK", "CNgHTTP2"]),
         tests("SchedulingTests", ["Scheduling"]),
@@ -198,7 +200,7 @@ subject(
 subject(
     "Backup",
     [
-        module("Archive", ["Pacing", "Journal", "Raft", "Wire", "CPlatform"]),
+        module("Archive", ["Pacing", "Journal", "Raft", "Wire", "CPlatform", "Notation"]),
         module(
             "Transfer",
             [
@@ -213,19 +215,19 @@ subject(
     "Serving",
     [
         module("Gateway", ["Scheduling", "HTTP", "Net", "EtcdAPI", "Wire", "COpenSSL", deque]),
-        module("Profiling", ["HTTP", "Net", "Wire", "CPlatform"]),
+        module("Profiling", ["HTTP", "Net", "Wire", "CPlatform", "Notation"]),
         module("Tracing", ["GoFlags", "HTTP", "Net", "TLS", "Wire", "Telemetry", logging]),
         module(
             "Services",
             [
                 "Replication", "Raft", "Store", "MVCC", "Backend", "HTTP", "Net", "EtcdAPI", "Wire",
-                "Telemetry", "Scheduling", deque, protobuf, logging,
+                "Telemetry", "Scheduling", "Notation", deque, protobuf, logging,
             ]),
         module(
             "Peers",
             [
                 "Pacing", "Net", "HTTP", "TLS", "Transfer", "Raft", "Journal", "Store", "EtcdAPI", "Wire",
-                "Telemetry", logging,
+                "Telemetry", "Notation", logging,
             ]),
         tests("GatewayTests", ["Gateway", "HTTP", "EtcdAPI", "Wire", protobuf]),
         tests("ProfilingTests", ["Profiling", "Wire"]),
@@ -250,7 +252,7 @@ subject(
                 "EtcdClient", "EtcdAPI", "Archive", "Transfer", "Journal", "Wire", "KubernetesObjects", heap,
                 protobuf,
             ]),
-        module("Doctor", ["EtcdClient", "EtcdAPI", "Telemetry", "Wire"]),
+        module("Doctor", ["EtcdClient", "EtcdAPI", "Telemetry", "Wire", "Notation"]),
         .target(
             name: "Console",
             dependencies: [
@@ -286,7 +288,8 @@ subject(
                 "Pacing", "MemberCore", "Archive", "FileOwner", "Scheduling", "Doctor", "EtcdClient", "Undo",
                 "Services", "Peers", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
                 "HTTP", "TLS", "Gateway", "Profiling", "Tracing", "DaemonConfiguration", "Console",
-                "Net", "EtcdAPI", "Wire", "Telemetry", "CPlatform", "COpenSSL", "GoFlags", logging, protobuf,
+                "Net", "EtcdAPI", "Wire", "Telemetry", "CPlatform", "COpenSSL", "GoFlags", "Notation",
+                logging, protobuf,
             ]),
         module(
             "Simulation",
@@ -332,7 +335,7 @@ subject(
             "Inspection",
             [
                 "Transfer", "Backend", "Bolt", "MVCC", "Store", "Journal", "Raft", "Terminal", "Wire",
-                "EtcdAPI", "CPlatform",
+                "EtcdAPI", "CPlatform", "Notation",
             ]),
         module(
             "LoadGeneration",
@@ -372,7 +375,7 @@ subject(
             dependencies: [
                 "CMalloc", "Console", "KubernetesObjects",
                 "EtcdClient", "OfflineCommands", "EtcdAPI", "GoFlags", "Net", "Telemetry", "Terminal", "Wire",
-                "Doctor", "Undo", "Archive", protobuf,
+                "Doctor", "Undo", "Archive", "Notation", protobuf,
             ],
             swiftSettings: strict),
         .executableTarget(

@@ -1,6 +1,6 @@
 import EtcdAPI
 import EtcdClient
-import Glibc
+import Notation
 import Wire
 
 /// What one member says of itself.
@@ -91,7 +91,7 @@ extension Examination {
                 page.status == 200 ? .well : .unwell(reason: json["reason"]?.text ?? "no reason given")
             // A page that was long under way does not tell the clock.
             if ContinuousClock.wallSeconds - began <= 1 {
-                result.clock = page.date.flatMap(Self.seconds).map { $0 - began }
+                result.clock = page.date.flatMap(Dates.time(http:)).map { Double($0 / 1_000_000) - began }
             }
         }
         if result.obstacle == .slow, own.credentials != nil, result.hasLeader == false {
@@ -126,21 +126,5 @@ extension Examination {
                 obstacle = await .probing(endpoint, configuration)
             }
         }
-    }
-
-    private static let months = [
-        "Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec",
-    ]
-
-    /// `Sat, 19 Dec 2026 18:00:00 GMT` as seconds since 1970.
-    private static func seconds(_ date: String) -> Double? {
-        let words = date.split(separator: " ")
-        guard words.count == 6, let month = months.firstIndex(of: String(words[2])) else { return nil }
-        let numbers = ([words[1], words[3]] + words[4].split(separator: ":")).compactMap { Int32($0) }
-        if numbers.count != 5 { return nil }
-        var time = unsafe tm()
-        unsafe (time.tm_year, time.tm_mon, time.tm_mday) = (numbers[1] &- 1900, Int32(month), numbers[0])
-        unsafe (time.tm_hour, time.tm_min, time.tm_sec) = (numbers[2], numbers[3], numbers[4])
-        return unsafe Double(timegm(&time))
     }
 }

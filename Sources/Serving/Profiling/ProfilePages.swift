@@ -1,6 +1,7 @@
 import Glibc
 import HTTP
 import Net
+import Notation
 
 /// The pages below `/debug/pprof/` of one event loop.
 package final class ProfilePages: WebApplication {
@@ -65,13 +66,10 @@ package final class ProfilePages: WebApplication {
 
     /// Takes a profile on the thread that calls, which waits as long.
     private static func taken(_ time: Duration, _ pause: Doorbell) -> WebResponse {
-        var now = timespec()
-        unsafe clock_gettime(CLOCK_REALTIME, &now)
+        let began = Duration.microseconds(Dates.now())
         do throws(Sampling.Problem) {
             let places = try Sampling.run(for: time, pause)
-            var profile = Profile(
-                places, files: ProgramFile.all(), time: time,
-                began: .seconds(now.tv_sec) + .nanoseconds(now.tv_nsec))
+            var profile = Profile(places, files: ProgramFile.all(), time: time, began: began)
             let headers = [
                 WebHeader("Content-Type", "application/octet-stream"),
                 WebHeader("Content-Disposition", "attachment; filename=\"profile\""),

@@ -73,11 +73,11 @@ final class RotatingFile: Sendable {
         current.bytes = 0  // a new try after as many bytes again
         // No name is used twice, for the earlier file may have been compressed or deleted meanwhile.
         var time = LogTime.now()
-        var renamed = max(time.seconds * 1000 + time.milliseconds - 1, current.renamed)
+        var renamed = max(time.milliseconds - 1, current.renamed)
         var name: String
         repeat {
             renamed += 1
-            (time.seconds, time.milliseconds) = (renamed / 1000, renamed % 1000)
+            time.milliseconds = renamed
             name = stem + stamp(time) + ending
         } while unsafe access(name, F_OK) == 0
         guard unsafe rename(path, name) == 0, let file = Self.open(path, rules.mode) else { return }
@@ -90,7 +90,7 @@ final class RotatingFile: Sendable {
     /// `2026-11-22T09-05-54.312`
     private func stamp(_ time: LogTime) -> String {
         var time = time
-        if !rules.usesLocalTime { time.offsetMinutes = 0 }
+        if !rules.usesLocalTime { time.offset = 0 }
         return String(time.text.prefix(Self.stampLength).map { $0 == ":" ? "-" : $0 })
     }
 
@@ -117,7 +117,7 @@ final class RotatingFile: Sendable {
 
     private var oldestStamp: String {
         var time = LogTime.now()
-        time.seconds -= rules.daysMax * 86_400
+        time.milliseconds = max(0, time.milliseconds - rules.daysMax * 86_400_000)
         return stamp(time)
     }
 

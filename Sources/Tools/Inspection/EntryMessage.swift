@@ -1,6 +1,6 @@
 import EtcdAPI
-import Glibc
 import Journal
+import Notation
 import Raft
 import Terminal
 import Wire
@@ -145,20 +145,10 @@ package enum EntryMessage: Equatable, Sendable {
 
 /// Nanoseconds since 1970 as Go prints a time in UTC: `1970-01-01 00:00:00.000000001 +0000 UTC`.
 func timeText(_ nanoseconds: Int64) -> String {
-    var seconds = Int(nanoseconds / 1_000_000_000)
-    var rest = nanoseconds % 1_000_000_000
-    if rest < 0 { (seconds, rest) = (seconds - 1, rest + 1_000_000_000) }
-    var date = unsafe tm()
-    _ = unsafe gmtime_r(&seconds, &date)
-    // strftime writes no more than the buffer holds, and returns how much that was.
-    let text = unsafe String(unsafeUninitializedCapacity: 32) { buffer in
-        guard let start = buffer.baseAddress else { return 0 }
-        return unsafe strftime(start, buffer.count, "%Y-%m-%d %H:%M:%S", &date)
-    }
-    var fraction = ""
-    if rest > 0 {
-        fraction = "." + String(String(1_000_000_000 + rest).dropFirst())
-        while fraction.hasSuffix("0") { fraction.removeLast() }
-    }
-    return text + fraction + " +0000 UTC"
+    let rest = (nanoseconds % 1_000_000_000 + 1_000_000_000) % 1_000_000_000
+    let seconds = nanoseconds / 1_000_000_000 - (nanoseconds < 0 && rest > 0 ? 1 : 0)
+    var fraction = rest > 0 ? "." + zeroPadded(String(rest), to: 9) : ""
+    while fraction.hasSuffix("0") { fraction.removeLast() }
+    return Dates.text(seconds * 1_000_000, places: 0).dropLast().replacing("T", with: " ") + fraction
+        + " +0000 UTC"
 }

@@ -3,17 +3,6 @@ import Testing
 @testable import Peers
 
 @Suite struct ClockDifferenceTests {
-    @Test func `times are read as Go and this server write them`() {
-        let time = Duration.seconds(1_795_338_354)
-        #expect(ClockDifference.time("2026-11-22T09:05:54Z") == time)
-        #expect(ClockDifference.time("2026-11-22T09:05:54.5Z") == time + .milliseconds(500))
-        #expect(ClockDifference.time("2026-11-22T10:05:54+01:00") == time)
-        #expect(ClockDifference.time("2026-11-22T04:35:54-04:30") == time)
-        for text in ["", "2026-11-22", "2026-11-22T09:05Z", "2026-11-22T09:05:54"] {
-            #expect(ClockDifference.time(text) == nil, "\(text)")
-        }
-    }
-
     @Test func `a difference is told when it grows beyond a second, and when it is gone`() {
         var clock = ClockDifference()
         let theirs = Duration.seconds(1_795_338_354)

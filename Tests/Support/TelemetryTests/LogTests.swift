@@ -6,7 +6,7 @@ import Testing
 @testable import Telemetry
 
 @Suite struct LogTests {
-    private let moment = LogTime(seconds: 1_795_338_354, milliseconds: 312, offsetMinutes: 0)
+    private let moment = LogTime(milliseconds: 1_795_338_354_312, offset: 0)
 
     private func line(_ format: LogFormat, _ fields: Logger.Metadata, _ message: String = "ready") -> String {
         format.line(
@@ -48,7 +48,7 @@ import Testing
         (4_107_542_399, 0, "2100-02-28T23:59:59.000Z"), (4_107_542_400, 0, "2100-03-01T00:00:00.000Z"),
     ])
     func `a moment prints in its zone`(seconds: Int, offset: Int, text: String) {
-        #expect(LogTime(seconds: seconds, milliseconds: 0, offsetMinutes: offset).text == text)
+        #expect(LogTime(milliseconds: seconds * 1000, offset: offset * 60).text == text)
     }
 
     @Test func `lines of many threads arrive whole and above the threshold only`() async throws {

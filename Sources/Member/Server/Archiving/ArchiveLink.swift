@@ -141,7 +141,3 @@ extension Keyspace {
         Moment(index: index, revision: currentRevision, compacted: compactedRevision, time: .now())
     }
 }
-
-extension Timestamp {
-    static func now() -> Timestamp { Timestamp(microseconds: Int64(WallTime.microseconds())) }
-}

@@ -1,5 +1,6 @@
 import COpenSSL
 import Glibc
+import Notation
 
 /// A certificate (RFC 5280 section 4.1) that Go can parse. Source: Go crypto/x509/parser.go.
 ///
@@ -112,11 +113,5 @@ import Glibc
     }
 
     /// `2026-01-31T10:00:00Z`.
-    private static func text(_ seconds: Int64) -> String {
-        var (time, parts) = unsafe (time_t(seconds), tm())
-        unsafe gmtime_r(&time, &parts)
-        var text = [CChar](repeating: 0, count: 32)
-        let count = unsafe strftime(&text, text.count, "%Y-%m-%dT%H:%M:%SZ", &parts)
-        return String(decoding: text[..<count].map { UInt8(bitPattern: $0) }, as: UTF8.self)
-    }
+    private static func text(_ seconds: Int64) -> String { Dates.text(seconds * 1_000_000, places: 0) }
 }

@@ -1,5 +1,5 @@
 import Archive
-import Glibc
+import Notation
 
 /// Reads the point in time of `--to-time` as people type it.
 ///
@@ -47,11 +47,7 @@ enum TypedTime {
         return "\(clock.prefix(10)) \(clock.dropFirst(11).prefix(8)) \(zoneText(zone(time)))"
     }
 
-    static func localOffset(at time: Timestamp) -> Int {
-        var (seconds, local) = unsafe (Int(time.microseconds / 1_000_000), tm())
-        _ = unsafe localtime_r(&seconds, &local)
-        return unsafe local.tm_gmtoff
-    }
+    static func localOffset(at time: Timestamp) -> Int { Dates.localOffset(at: time.microseconds) }
 
     /// Adds to a date and what follows it the digits that RFC 3339 wants and people leave out.
     private static func completed(_ text: String) -> String {

@@ -201,7 +201,7 @@ extension Target {
     }
 
     private static func timestamp(_ text: String) throws(Exit) -> Timestamp {
-        let now = Timestamp(microseconds: Int64(Date().timeIntervalSince1970 * 1e6))
+        let now = Timestamp.now()
         let time = try TypedTime.read(text, now: now)
         if time > now { throw .badArguments("--to-time \(time) is in the future") }
         if Timestamp(text) == nil { report("--to-time is \(TypedTime.localText(time)) (\(time))") }

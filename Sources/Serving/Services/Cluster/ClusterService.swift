@@ -1,6 +1,7 @@
 import EtcdAPI
 import HTTP
 import Net
+import Notation
 import Raft
 import Store
 import SwiftProtobuf
@@ -47,7 +48,7 @@ final class ClusterService {
         }
         // The id is made of the URLs and the second, and the id of a removed member is never used again. So
         // the next free second counts if such a member was added and removed within this one.
-        var second = wallClockSeconds()
+        var second = Dates.now() / 1_000_000
         while context.membership.isRemoved(MemberID(peerURLs: urls.sorted, addedAt: second)) { second += 1 }
         let id = MemberID(peerURLs: urls.sorted, addedAt: second)
         let member = ClusterMember(id: id, peerURLs: urls.sorted, isLearner: request.isLearner)
