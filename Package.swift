@@ -275,7 +275,7 @@ subject(
     [
         module(
             "DaemonConfiguration",
-            ["GoFlags", "Net", "Store", "Raft", "Telemetry", "Wire", "CPlatform", "CYAML"]),
+            ["GoFlags", "Net", "Store", "Raft", "Telemetry", "Wire", "CPlatform", "CYAML", "Notation"]),
         module(
             "MemberCore",
             [

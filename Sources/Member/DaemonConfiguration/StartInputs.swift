@@ -1,5 +1,6 @@
 import CPlatform
 import Glibc
+import Notation
 
 /// The inputs of `StartCommand.parse`: those of the process, or those of a test.
 package struct StartInputs: Sendable {
@@ -68,24 +69,7 @@ package struct StartInputs: Sendable {
 
     package static let systemFile: @Sendable (String) throws(FileError) -> String = {
         path throws(FileError) in
-        text(of: try systemBytes(path))
-    }
-
-    /// UTF-8, or UTF-16 where a byte order mark says so, as editors on Windows write it.
-    static func text(of bytes: [UInt8]) -> String {
-        switch (bytes.first, bytes.dropFirst().first) {
-        case (0xff, 0xfe): return utf16(bytes) { UInt16($0) | UInt16($1) << 8 }
-        case (0xfe, 0xff): return utf16(bytes) { UInt16($0) << 8 | UInt16($1) }
-        default:
-            let mark: [UInt8] = [0xef, 0xbb, 0xbf]
-            return String(decoding: bytes.starts(with: mark) ? bytes.dropFirst(3) : bytes[...], as: UTF8.self)
-        }
-    }
-
-    /// Decodes UTF-16 after its byte order mark.
-    private static func utf16(_ bytes: [UInt8], _ unit: (UInt8, UInt8) -> UInt16) -> String {
-        let units = stride(from: 2, to: bytes.count - 1, by: 2).map { unit(bytes[$0], bytes[$0 + 1]) }
-        return String(decoding: units, as: UTF16.self)
+        fileText(try systemBytes(path))
     }
 
     /// All bytes of a file; those above 16 MiB are refused with EFBIG.

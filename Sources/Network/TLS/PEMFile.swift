@@ -1,6 +1,7 @@
 import COpenSSL
 import CPlatform
 import Glibc
+import Notation
 
 /// The blocks of a file of certificates or keys (RFC 7468).
 ///
@@ -22,9 +23,7 @@ struct PEMFile {
     /// Reads a file. An error is about the setting `part`.
     init(_ path: String, _ part: TLSSettings.Part) throws(TLSError) {
         var open: Block?
-        let text = try Self.contents(path, part)
-        let byteOrderMark: [UInt8] = [0xef, 0xbb, 0xbf]
-        for line in text.dropFirst(text.starts(with: byteOrderMark) ? 3 : 0).split(separator: 10) {
+        for line in Array(fileText(try Self.contents(path, part)).utf8).split(separator: 10) {
             if let label = Self.label(line, "BEGIN") {
                 open = Block(label: label, isEncrypted: label.hasPrefix("ENCRYPTED"))
             } else if let label = Self.label(line, "END") {

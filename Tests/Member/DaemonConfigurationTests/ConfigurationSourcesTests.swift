@@ -166,17 +166,6 @@ import Testing
         #expect(configuration?.security.peer.allowedCommonNames == ["Example, Inc."])
     }
 
-    @Test func `a file may be saved as Windows saves it`() {
-        let text = "name: \u{e9}\r\n"
-        let units = Array(text.utf16)
-        let little: [UInt8] = [0xff, 0xfe] + units.flatMap { [UInt8($0 & 0xff), UInt8($0 >> 8)] }
-        let big: [UInt8] = [0xfe, 0xff] + units.flatMap { [UInt8($0 >> 8), UInt8($0 & 0xff)] }
-        let marked: [UInt8] = [0xef, 0xbb, 0xbf] + Array(text.utf8)
-        for bytes in [Array(text.utf8), marked, little, big] {
-            #expect(StartInputs.text(of: bytes) == text)
-        }
-    }
-
     @Test func `keys without a value keep the default`() {
         let text = """
             name: 'default'
