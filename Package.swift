@@ -221,7 +221,7 @@ subject(
             "Services",
             [
                 "Replication", "Raft", "Store", "MVCC", "Backend", "HTTP", "Net", "EtcdAPI", "Wire",
-                "Telemetry", "Scheduling", "Notation", deque, protobuf, logging,
+                "Telemetry", "Scheduling", "Notation", "GoFlags", deque, protobuf, logging,
             ]),
         module(
             "Peers",
@@ -261,7 +261,7 @@ subject(
             ],
             exclude: ["README.md", "Pages"], swiftSettings: strict, plugins: ["PagesPlugin"]),
         module("KubernetesObjects", ["Archive", "Wire"]),
-        module("EtcdClient", ["Net", "HTTP", "TLS", "EtcdAPI", "Wire", logging, protobuf]),
+        module("EtcdClient", ["Net", "HTTP", "TLS", "EtcdAPI", "Wire", "Notation", logging, protobuf]),
         tests("UndoTests", ["Undo", "Archive", "EtcdAPI"]),
         tests("DoctorTests", ["Doctor", "EtcdAPI"]),
         tests("ConsoleTests", ["Console", "EtcdAPI"]),
@@ -323,7 +323,7 @@ subject(
             "GRPCProxy",
             [
                 "EtcdClient", "GoFlags", "Profiling", "HTTP", "Net", "TLS", "EtcdAPI", "Wire", "Telemetry",
-                "Scheduling", deque, logging, protobuf,
+                "Scheduling", "Notation", deque, logging, protobuf,
             ]),
         module(
             "OfflineCommands",

@@ -1,5 +1,6 @@
 import EtcdClient
 import Net
+import Notation
 
 /// What the proxy listens with and where the members are: all that is found out before anything is served,
 /// so that what is wrong with the flags ends the start.
@@ -38,12 +39,8 @@ struct ProxySockets: Sendable {
 
     /// Of `host:port`; without a host it is every address.
     private static func address(_ text: String, _ flag: String) throws(ProxyFailure) -> Address {
-        guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[text.index(after: colon)...]) else {
-            throw ProxyFailure("--\(flag) must be host:port, not \(text)")
-        }
-        var host = text[..<colon]
-        if host.hasPrefix("["), host.hasSuffix("]") { host = host.dropFirst().dropLast() }
-        return (host: String(host), port: port)
+        if let address = ServerURL.address(text) { return address }
+        throw ProxyFailure("--\(flag) must be host:port, not \(text)")
     }
 
     private static func listen(_ address: Address, _ flag: String) throws(ProxyFailure) -> ListeningSocket {

@@ -21,7 +21,10 @@ import Testing
         #expect(list.members[0].clientUrls == ["http://127.0.0.1:2379"])
     }
 
-    @Test(arguments: [[], ["foo"], ["http://127.0.0.1"], ["http://127.0.0.1:2380/path"], ["ftp://a:1"]])
+    @Test(arguments: [
+        [], ["foo"], ["http://127.0.0.1"], ["http://127.0.0.1:2380/path"], ["ftp://a:1"], ["unix://"],
+        ["http://a:70000"], ["http://a:"],
+    ])
     func `members are not added under URLs that are none`(urls: [String]) throws {
         let member = try TestMember()
         #expect(throws: Failure(code: 3, text: "etcdserver: given member URLs are invalid")) {

@@ -1,3 +1,5 @@
+import Notation
+
 /// Where a server listens: `127.0.0.1:2379`, `[::1]:2379`, `http://name:2379`, `https://name:2379`, or at a
 /// socket file: `unix:///path`, `unix:path`, and `unixs:` with TLS.
 ///
@@ -54,19 +56,12 @@ package struct Endpoint: Hashable, Sendable, CustomStringConvertible {
             security = .asGiven
             if rest.hasSuffix("/") { rest = rest.dropLast() }
         }
-        guard let colon = rest.lastIndex(of: ":"), let port = UInt16(rest[rest.index(after: colon)...]) else {
-            throw Problem(description: "endpoint \(text): missing port in address")
+        guard let address = ServerURL.address(rest) else {
+            let hasPort = rest.lastIndex(of: ":").flatMap { UInt16(rest[$0...].dropFirst()) } != nil
+            let fault = hasPort ? "invalid host or too many colons" : "missing port"
+            throw Problem(description: "endpoint \(text): \(fault) in address")
         }
-        var host = rest[..<colon]
-        if host.hasPrefix("["), host.hasSuffix("]") {
-            host = host.dropFirst().dropLast()
-        } else if host.contains(":") {
-            throw Problem(description: "endpoint \(text): too many colons in address")
-        }
-        if host.isEmpty { host = "127.0.0.1" }
-        // In a URL the zone of `fe80::1%eth0` follows an escaped `%25`.
-        self.host = security == .asGiven ? String(host) : String(host.replacing("%25", with: "%"))
-        self.port = port
+        (host, port) = (address.host.isEmpty ? "127.0.0.1" : address.host, address.port)
     }
 
     var isFile: Bool { host.contains("/") }

@@ -1,3 +1,5 @@
+import Notation
+
 /// Scheme and authority of a peer URL: `http://10.0.0.1:2380`, `https://[::1]:2380`; or a socket file:
 /// `unix:///run/etcd/peer`, and `unix://localhost:2380` for the file `localhost:2380` of the working folder.
 struct PeerURL: Hashable, Sendable {
@@ -13,32 +15,18 @@ struct PeerURL: Hashable, Sendable {
 
     /// Nil for anything but HTTP to a host with a port or to a socket file.
     init?(_ text: String) {
-        isSecure = text.hasPrefix("https://") || text.hasPrefix("unixs://")
-        if text.hasPrefix("unix") {
-            let path = text.dropFirst(isSecure ? 8 : 7)
-            guard isSecure || text.hasPrefix("unix://"), !path.isEmpty, !path.utf8.contains(0) else {
-                return nil
-            }
-            host = path.contains("/") ? String(path) : "./" + path
-            port = 0
-            authority = "localhost"
-            return
+        var text = text
+        while text.hasPrefix("http"), text.hasSuffix("/") { text.removeLast() }
+        guard let url = try? ServerURL(text) else { return nil }
+        let address = String(text.drop { $0 != ":" }.dropFirst(3))
+        isSecure = url.scheme.hasSuffix("s")
+        if url.scheme.hasPrefix("unix"), !address.isEmpty {
+            (host, port, authority) = (address.contains("/") ? address : "./" + address, 0, "localhost")
+        } else if let number = url.port, number > 0, !url.host.isEmpty {
+            (host, port, authority) = (url.host, number, address)
+        } else {
+            return nil
         }
-        guard isSecure || text.hasPrefix("http://") else { return nil }
-        var rest = text.dropFirst(isSecure ? 8 : 7)
-        while rest.hasSuffix("/") { rest = rest.dropLast() }
-        let authority = rest
-        guard let colon = rest.lastIndex(of: ":"), let port = UInt16(rest[rest.index(after: colon)...]),
-            port > 0
-        else { return nil }
-        rest = rest[..<colon]
-        if rest.hasPrefix("["), rest.hasSuffix("]") { rest = rest.dropFirst().dropLast() }
-        guard !rest.isEmpty, !authority.utf8.contains(where: { $0 <= 0x20 || $0 == 0x2f || $0 == 0x7f })
-        else { return nil }
-        // The zone of a link-local address follows an escaped percent sign.
-        host = String(rest).replacing("%25", with: "%")
-        self.port = port
-        self.authority = String(authority)
     }
 }
 

@@ -1,4 +1,5 @@
 import EtcdAPI
+import GoFlags
 import HTTP
 import Net
 import Notation
@@ -43,15 +44,16 @@ final class ClusterService {
     }
 
     private func memberAdd(_ call: GRPCCall, _ request: MemberAddRequest) {
-        guard let urls = PeerURLs(request.peerUrls) else {
+        let urls = request.peerUrls.map(GoValue.trimmed).sorted()
+        guard !urls.isEmpty, urls.allSatisfy({ (try? ServerURL($0)) != nil && !$0.hasSuffix("://") }) else {
             return responder.finish(call, .memberAdd, .memberURLsInvalid)
         }
         // The id is made of the URLs and the second, and the id of a removed member is never used again. So
         // the next free second counts if such a member was added and removed within this one.
         var second = Dates.now() / 1_000_000
-        while context.membership.isRemoved(MemberID(peerURLs: urls.sorted, addedAt: second)) { second += 1 }
-        let id = MemberID(peerURLs: urls.sorted, addedAt: second)
-        let member = ClusterMember(id: id, peerURLs: urls.sorted, isLearner: request.isLearner)
+        while context.membership.isRemoved(MemberID(peerURLs: urls, addedAt: second)) { second += 1 }
+        let id = MemberID(peerURLs: urls, addedAt: second)
+        let member = ClusterMember(id: id, peerURLs: urls, isLearner: request.isLearner)
         change(.add(member), .memberAdd(call))
     }
 
@@ -67,7 +69,7 @@ final class ClusterService {
         guard request.id != 0 else {
             return responder.finish(call, .memberUpdate, GRPCStatus(.memberNotFound))
         }
-        guard !request.peerUrls.contains(where: PeerURLs.hasControlCharacter) else {
+        guard !request.peerUrls.contains(where: ServerURL.hasControlCharacter) else {
             return responder.finish(call, .memberUpdate, .memberURLsInvalid)
         }
         change(.update(MemberID(request.id), peerURLs: request.peerUrls), .memberUpdate(call))
