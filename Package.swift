@@ -27,10 +27,10 @@ let arguments: Target.Dependency = .product(name: "ArgumentParser", package: "sw
 
 /// A module of the house; `dependencies` is all that tools/tidy lets it import. Every one may check its
 /// invariants.
-func module(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
+func module(_ name: String, _ dependencies: [Target.Dependency], exclude: [String] = []) -> Target {
     .target(
-        name: name, dependencies: ["Invariants"] + dependencies, exclude: ["README.md"], swiftSettings: strict
-    )
+        name: name, dependencies: ["Invariants"] + dependencies, exclude: ["README.md"] + exclude,
+        swiftSettings: strict)
 }
 
 /// Every test target has the helpers of Tests/TestSupport. Tests are not optimised even when the modules
@@ -215,8 +215,12 @@ subject(
     "Serving",
     [
         module("Gateway", ["Scheduling", "HTTP", "Net", "EtcdAPI", "Wire", "COpenSSL", deque]),
-        module("Profiling", ["HTTP", "Net", "Wire", "CPlatform", "Notation"]),
-        module("Tracing", ["GoFlags", "HTTP", "Net", "TLS", "Wire", "Telemetry", logging]),
+        module(
+            "Profiling", ["HTTP", "Net", "Wire", "CPlatform", "Notation", "EtcdAPI", protobuf],
+            exclude: ["Protos"]),
+        module(
+            "Tracing", ["GoFlags", "HTTP", "Net", "TLS", "Wire", "Telemetry", "EtcdAPI", logging, protobuf],
+            exclude: ["Protos"]),
         module(
             "Services",
             [

@@ -1,140 +1,78 @@
-import Wire
+import EtcdAPI
+import SwiftProtobuf
 
-/// A CPU profile in pprof's format. Source: github.com/google/pprof proto/profile.proto.
+/// A CPU profile in pprof's format, which `Protos/pprof.proto` describes.
 struct Profile {
-    let places: [[UInt64]: Int]
-    /// How long was looked, and since when (1970).
-    let time: Duration
-    let began: Duration
-    let files: [ProgramFile]
-    private var texts: [String: Int] = ["": 0]
-    private var textList = [""]
-
-    init(_ places: [[UInt64]: Int], files: [ProgramFile], time: Duration, began: Duration) {
-        self.places = places
-        self.files = files
-        self.time = time
-        self.began = began
-    }
-
     private static let period = Int64(1_000_000_000 / Sampling.hertz)
 
-    mutating func encoded() -> [UInt8] {
-        let addresses = Set(places.keys.flatMap { $0.enumerated().map(Self.place) }).sorted()
-        let numbers = Dictionary(uniqueKeysWithValues: addresses.enumerated().map { ($1, $0 + 1) })
-        var output: [UInt8] = []
-        output.appendField(1, always: kind("samples", "count"))
-        output.appendField(1, always: kind("cpu", "nanoseconds"))
-        for (frames, count) in places {
-            var sample: [UInt8] = []
-            for frame in frames.enumerated() { sample.appendField(1, Int64(numbers[Self.place(frame)] ?? 0)) }
-            sample.appendField(2, always: UInt64(count))
-            sample.appendField(2, always: UInt64(Int64(count) * Self.period))
-            output.appendField(2, always: sample)
+    private var message = PprofProfile.with { $0.texts = [""] }
+    private var textIndexes: [String: Int64] = ["": 0]
+    private var functionIDs: [String: Int64] = [:]
+
+    /// `stacks` counts how often each stack was seen during `time`. `began` is the time since 1970.
+    init(_ stacks: [[UInt64]: Int], files: [ProgramFile], time: Duration, began: Duration) {
+        message.sampleTypes = [valueType("samples", "count"), valueType("cpu", "nanoseconds")]
+        (message.periodType, message.period) = (message.sampleTypes[1], Self.period)
+        (message.timeNanos, message.durationNanos) = (Self.nanoseconds(began), Self.nanoseconds(time))
+        let addresses = Set(stacks.keys.flatMap(Self.calls)).sorted()
+        let ids = Dictionary(uniqueKeysWithValues: zip(addresses, Int64(1)...))
+        message.locations = zip(1..., addresses).map { id, address in
+            .with { ($0.id, $0.address) = (id, address) }
         }
-        appendLocations(addresses, to: &output)
-        output.appendField(9, began.nanoseconds)
-        output.appendField(10, time.nanoseconds)
-        output.appendField(11, always: kind("cpu", "nanoseconds"))
-        output.appendField(12, Self.period)
-        for text in textList { output.appendField(6, always: Array(text.utf8)) }
-        return output
-    }
-
-    /// Behind the first come return addresses: the call lies before them.
-    private static func place(_ frame: (offset: Int, element: UInt64)) -> UInt64 {
-        frame.offset == 0 ? frame.element : frame.element - 1
-    }
-
-    private mutating func appendLocations(_ addresses: [UInt64], to output: inout [UInt8]) {
-        var functions: [String: Int] = [:]
-        var number: Int64 = 0
-        var rest = addresses[...]
-        for (index, file) in files.enumerated() {
-            rest = rest.drop { address in
-                if address >= file.start { return false }
-                number += 1
-                output.appendField(4, always: Self.location(number, address, mapping: 0, function: nil))
-                return true
-            }
-            let own = rest.prefix { $0 < file.end }
-            rest = rest.dropFirst(own.count)
-            let names = file.functions(at: Array(own))
-            output.appendField(3, always: mapping(index + 1, file, isNamed: !names.isEmpty))
-            for address in own {
-                number += 1
-                var function: Int?
-                if let name = names[address] {
-                    if functions[name] == nil {
-                        functions[name] = functions.count + 1
-                        output.appendField(5, always: self.function(functions.count, name, file))
-                    }
-                    function = functions[name]
-                }
-                output.appendField(
-                    4, always: Self.location(number, address, mapping: index + 1, function: function))
+        message.samples = stacks.map { stack, count in
+            .with {
+                $0.locations = Self.calls(stack).compactMap { ids[$0] }
+                $0.values = [Int64(count), Int64(count) * Self.period]
             }
         }
-        for address in rest {
-            number += 1
-            output.appendField(4, always: Self.location(number, address, mapping: 0, function: nil))
+        for file in files { add(file, addresses) }
+    }
+
+    var encoded: [UInt8] { message.encoded }
+
+    /// All frames but the first are return addresses, and the call lies before them.
+    private static func calls(_ stack: [UInt64]) -> [UInt64] {
+        stack.prefix(1) + stack.dropFirst().map { $0 - 1 }
+    }
+
+    private static func nanoseconds(_ time: Duration) -> Int64 { Int64(time.attoseconds / 1_000_000_000) }
+
+    /// Adds the mapping of a file, and the functions of the locations in it. `addresses` are those of all
+    /// locations.
+    private mutating func add(_ file: ProgramFile, _ addresses: [UInt64]) {
+        let own = addresses.indices.filter { addresses[$0] >= file.start && addresses[$0] < file.end }
+        let names = file.functions(at: own.map { addresses[$0] })
+        let (id, path) = (Int64(message.mappings.count + 1), text(file.path))
+        message.mappings.append(
+            .with {
+                ($0.id, $0.file, $0.isSymbolized) = (id, path, !names.isEmpty)
+                ($0.start, $0.limit, $0.offset) = (file.start, file.end, file.offset)
+            })
+        for index in own {
+            message.locations[index].mapping = id
+            guard let name = names[addresses[index]] else { continue }
+            message.locations[index].line.function = function(name, file: path)
         }
     }
 
-    private static func location(
-        _ number: Int64, _ address: UInt64, mapping: Int, function: Int?
-    ) -> [UInt8] {
-        var location: [UInt8] = []
-        location.appendField(1, number)
-        location.appendField(2, Int64(mapping))
-        location.appendField(3, address)
-        if let function {
-            var line: [UInt8] = []
-            line.appendField(1, Int64(function))
-            location.appendField(4, always: line)
-        }
-        return location
+    /// The id of a function, which is added if it is new.
+    private mutating func function(_ name: String, file: Int64) -> Int64 {
+        if let known = functionIDs[name] { return known }
+        let (id, text) = (Int64(message.functions.count + 1), text(name))
+        message.functions.append(.with { ($0.id, $0.name, $0.systemName, $0.file) = (id, text, text, file) })
+        functionIDs[name] = id
+        return id
     }
 
-    private mutating func mapping(_ number: Int, _ file: ProgramFile, isNamed: Bool) -> [UInt8] {
-        var mapping: [UInt8] = []
-        mapping.appendField(1, Int64(number))
-        mapping.appendField(2, file.start)
-        mapping.appendField(3, file.end)
-        mapping.appendField(4, file.offset)
-        mapping.appendField(5, text(file.path))
-        mapping.appendField(7, isNamed)
-        return mapping
+    private mutating func valueType(_ type: String, _ unit: String) -> PprofValueType {
+        .with { ($0.type, $0.unit) = (text(type), text(unit)) }
     }
 
-    private mutating func function(_ number: Int, _ name: String, _ file: ProgramFile) -> [UInt8] {
-        var function: [UInt8] = []
-        function.appendField(1, Int64(number))
-        function.appendField(2, text(name))
-        function.appendField(3, text(name))
-        function.appendField(4, text(file.path))
-        return function
-    }
-
-    private mutating func kind(_ type: String, _ unit: String) -> [UInt8] {
-        var kind: [UInt8] = []
-        kind.appendField(1, text(type))
-        kind.appendField(2, text(unit))
-        return kind
-    }
-
-    /// The place of a text in the table of texts.
+    /// The index of a text in the table of texts, to which it is added if it is new.
     private mutating func text(_ text: String) -> Int64 {
-        if let known = texts[text] { return Int64(known) }
-        texts[text] = textList.count
-        textList.append(text)
-        return Int64(textList.count - 1)
-    }
-}
-
-extension Duration {
-    fileprivate var nanoseconds: Int64 {
-        let (seconds, attoseconds) = components
-        return seconds * 1_000_000_000 + attoseconds / 1_000_000_000
+        if let known = textIndexes[text] { return known }
+        textIndexes[text] = Int64(message.texts.count)
+        message.texts.append(text)
+        return Int64(message.texts.count - 1)
     }
 }

@@ -69,12 +69,12 @@ package final class ProfilePages: WebApplication {
         let began = Duration.microseconds(Dates.now())
         do throws(Sampling.Problem) {
             let places = try Sampling.run(for: time, pause)
-            var profile = Profile(places, files: ProgramFile.all(), time: time, began: began)
+            let profile = Profile(places, files: ProgramFile.all(), time: time, began: began)
             let headers = [
                 WebHeader("Content-Type", "application/octet-stream"),
                 WebHeader("Content-Disposition", "attachment; filename=\"profile\""),
             ]
-            return WebResponse(status: 200, headers: headers, body: profile.encoded())
+            return WebResponse(status: 200, headers: headers, body: profile.encoded)
         } catch {
             let reason = error.errno == EBUSY ? "cpu profiling already in use" : "error \(error.errno)"
             return .text(500, "Could not enable CPU profiling: \(reason)\n")

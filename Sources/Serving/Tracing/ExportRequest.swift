@@ -1,6 +1,8 @@
+import EtcdAPI
+import FoundationEssentials
 import HTTP
 import Net
-import Wire
+import SwiftProtobuf
 
 /// Whose spans are exported.
 package struct Resource: Sendable {
@@ -14,8 +16,7 @@ package struct Resource: Sendable {
     }
 }
 
-/// An ExportTraceServiceRequest of OTLP 1: `opentelemetry/proto/collector/trace/v1/trace_service.proto` and
-/// `opentelemetry/proto/trace/v1/trace.proto` have the numbers.
+/// Encodes spans as the request that `Protos/otlp.proto` describes.
 enum ExportRequest {
     static let scope = "swift-etcd"
 
@@ -26,69 +27,58 @@ enum ExportRequest {
         static let isRemote: UInt32 = 0x200
     }
 
-    private enum Kind {
-        static let `internal`: UInt64 = 1
-        static let server: UInt64 = 2
-    }
-
     static func encode(_ spans: [CallSpan], of resource: Resource) -> [UInt8] {
-        var about: [UInt8] = []
-        for (key, value) in resource.attributes.sorted(by: <) { about.appendAttribute(1, key, value) }
-        var name: [UInt8] = []
-        name.appendField(1, text: scope)
-        var group: [UInt8] = []
-        group.appendField(1, always: name)
-        for span in spans {
-            group.appendField(2, always: encode(span))
-            for stage in span.stages { group.appendField(2, always: encode(stage, of: span)) }
+        var request = OTLPRequest()
+        request.resourceSpans.resource.attributes = resource.attributes.sorted(by: <).map {
+            attribute($0, .text($1))
         }
-        var resourceSpans: [UInt8] = []
-        resourceSpans.appendField(1, always: about)
-        resourceSpans.appendField(2, always: group)
-        var request: [UInt8] = []
-        request.appendField(1, always: resourceSpans)
-        return request
+        request.resourceSpans.scopeSpans.scope.name = scope
+        request.resourceSpans.scopeSpans.spans = spans.flatMap { call in
+            [span(of: call)] + call.stages.map { span(of: $0, in: call, parent: call.span) }
+        }
+        return request.encoded
     }
 
-    private static func encode(_ span: CallSpan) -> [UInt8] {
-        let name = String(span.path.dropFirst())
-        let service = String(name.prefix { $0 != "/" })
-        var bytes: [UInt8] = []
-        bytes.appendIDs(span.trace, span.span, parent: span.parent)
-        if !span.state.isEmpty { bytes.appendField(3, always: span.state) }
-        bytes.appendField(5, text: name)
-        bytes.appendField(6, always: Kind.server)
-        bytes.appendTimes(span.began, span.ended)
+    private static func span(of call: CallSpan) -> OTLPSpan {
+        let name = String(call.path.dropFirst())
+        let whole = CallSpan.Stage(name: name, span: call.span, began: call.began, ended: call.ended)
+        var span = span(of: whole, in: call, parent: call.parent)
+        span.kind = .server
+        span.flags |= Flags.isRemote
         // These are of the semantic conventions that etcd 3.5.30 follows, and those of earlier releases.
-        bytes.appendAttribute(9, "rpc.method", name)
-        bytes.appendAttribute(9, "rpc.system.name", "grpc")
-        bytes.appendAttribute(9, "rpc.response.status_code", span.status.code.tracedName)
-        bytes.appendAttribute(9, "rpc.system", "grpc")
-        bytes.appendAttribute(9, "rpc.service", service)
-        bytes.appendAttribute(9, "rpc.grpc.status_code", Int(span.status.code.rawValue))
-        if let address = span.address, let host = address.host {
-            bytes.appendAttribute(9, "server.address", host)
-            bytes.appendAttribute(9, "server.port", address.port)
+        span.attributes = [
+            attribute("rpc.method", .text(name)), attribute("rpc.system.name", .text("grpc")),
+            attribute("rpc.response.status_code", .text(call.status.code.tracedName)),
+            attribute("rpc.system", .text("grpc")),
+            attribute("rpc.service", .text(String(name.prefix { $0 != "/" }))),
+            attribute("rpc.grpc.status_code", .number(Int64(call.status.code.rawValue))),
+        ]
+        if let address = call.address, let host = address.host {
+            span.attributes.append(attribute("server.address", .text(host)))
+            span.attributes.append(attribute("server.port", .number(Int64(address.port))))
         }
-        var status: [UInt8] = []
-        if span.status.code.isFailure {
-            status.appendField(2, text: span.status.message)
-            status.appendField(3, always: 2)  // STATUS_CODE_ERROR
+        span.status = .with {
+            if call.status.code.isFailure { ($0.code, $0.message) = (.error, call.status.message) }
         }
-        bytes.appendField(15, always: status)
-        bytes.appendFixed32(16, Flags.sampled | Flags.knowsRemote | Flags.isRemote)
-        return bytes
+        return span
     }
 
-    private static func encode(_ stage: CallSpan.Stage, of span: CallSpan) -> [UInt8] {
-        var bytes: [UInt8] = []
-        bytes.appendIDs(span.trace, stage.span, parent: span.span)
-        if !span.state.isEmpty { bytes.appendField(3, always: span.state) }
-        bytes.appendField(5, text: stage.name)
-        bytes.appendField(6, always: Kind.internal)
-        bytes.appendTimes(stage.began, stage.ended)
-        bytes.appendFixed32(16, Flags.sampled | Flags.knowsRemote)
-        return bytes
+    private static func span(of stage: CallSpan.Stage, in call: CallSpan, parent: UInt64) -> OTLPSpan {
+        .with {
+            ($0.traceID, $0.traceState) = (id(call.trace.high) + id(call.trace.low), Data(call.state))
+            ($0.spanID, $0.parentSpanID) = (id(stage.span), parent == 0 ? Data() : id(parent))
+            ($0.name, $0.startTime, $0.endTime) = (stage.name, stage.began, stage.ended)
+            ($0.kind, $0.flags) = (.internal, Flags.sampled | Flags.knowsRemote)
+        }
+    }
+
+    private static func attribute(_ key: String, _ value: OTLPAttribute.Value.OneOf_Kind) -> OTLPAttribute {
+        .with { ($0.key, $0.value.kind) = (key, value) }
+    }
+
+    /// The eight bytes of an id, the highest first.
+    private static func id(_ number: UInt64) -> Data {
+        Data(stride(from: 56, through: 0, by: -8).map { UInt8(truncatingIfNeeded: number >> $0) })
     }
 }
 
@@ -108,55 +98,5 @@ extension GRPCCode {
         case .unknown, .deadlineExceeded, .unimplemented, .internal, .unavailable, .dataLoss: true
         default: false
         }
-    }
-}
-
-extension [UInt8] {
-    fileprivate mutating func appendField(_ number: Int, text: String) {
-        if !text.isEmpty { appendField(number, always: [UInt8](text.utf8)) }
-    }
-
-    fileprivate mutating func appendAttribute(_ number: Int, _ key: String, _ text: String) {
-        var value: [UInt8] = []
-        value.appendField(1, always: [UInt8](text.utf8))
-        appendAttribute(number, key, value: value)
-    }
-
-    fileprivate mutating func appendAttribute(_ number: Int, _ key: String, _ value: Int) {
-        var bytes: [UInt8] = []
-        bytes.appendField(3, always: UInt64(bitPattern: Int64(value)))
-        appendAttribute(number, key, value: bytes)
-    }
-
-    private mutating func appendAttribute(_ number: Int, _ key: String, value: [UInt8]) {
-        var pair: [UInt8] = []
-        pair.appendField(1, text: key)
-        pair.appendField(2, always: value)
-        appendField(number, always: pair)
-    }
-
-    fileprivate mutating func appendIDs(_ trace: TraceID, _ span: UInt64, parent: UInt64) {
-        appendField(1, always: Self(bigEndian: trace.high) + Self(bigEndian: trace.low))
-        appendField(2, always: Self(bigEndian: span))
-        if parent != 0 { appendField(4, always: Self(bigEndian: parent)) }
-    }
-
-    private init(bigEndian value: UInt64) {
-        self = stride(from: 56, through: 0, by: -8).map { UInt8(truncatingIfNeeded: value >> $0) }
-    }
-
-    fileprivate mutating func appendTimes(_ began: UInt64, _ ended: UInt64) {
-        appendFixed64(7, began)
-        appendFixed64(8, ended)
-    }
-
-    private mutating func appendFixed64(_ number: Int, _ value: UInt64) {
-        appendVarint(UInt64(number) << 3 | 1)
-        for shift in stride(from: 0, to: 64, by: 8) { append(UInt8(truncatingIfNeeded: value >> shift)) }
-    }
-
-    fileprivate mutating func appendFixed32(_ number: Int, _ value: UInt32) {
-        appendVarint(UInt64(number) << 3 | 5)
-        for shift in stride(from: 0, to: 32, by: 8) { append(UInt8(truncatingIfNeeded: value >> shift)) }
     }
 }
