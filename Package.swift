@@ -14,8 +14,7 @@ import PackageDescription
 let common =
     warnings + [.enableUpcomingFeature("ExistentialAny"), .enableUpcomingFeature("MemberImportVisibility")]
 
-/// Modules mark what is unsafe besides. Tests do not: the `#expect` macro expands into code that
-/// cannot be marked. Nor does generated code.
+/// Modules also mark what is unsafe. Tests cannot, because of the code into which `#expect` expands.
 let strict: [SwiftSetting] = common + [.strictMemorySafety()]
 
 let protobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: "swift-protobuf")
@@ -25,12 +24,16 @@ let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-col
 let histogram: Target.Dependency = .product(name: "Histogram", package: "hdrhistogram-swift")
 let arguments: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 
-/// A module of the house; `dependencies` is all that tools/tidy lets it import. Every one may check its
-/// invariants.
+/// A module of the house; tools/tidy lets it import only `dependencies` and Invariants.
 func module(_ name: String, _ dependencies: [Target.Dependency], exclude: [String] = []) -> Target {
     .target(
         name: name, dependencies: ["Invariants"] + dependencies, exclude: ["README.md"] + exclude,
         swiftSettings: strict)
+}
+
+/// An executable, with the settings of a module.
+func program(_ name: String, _ modules: [Target.Dependency], plugins: [Target.PluginUsage] = []) -> Target {
+    .executableTarget(name: name, dependencies: modules, swiftSettings: strict, plugins: plugins)
 }
 
 /// Every test target has the helpers of Tests/TestSupport. Tests are not optimised even when the modules
@@ -216,8 +219,7 @@ subject(
     [
         module("Gateway", ["Scheduling", "HTTP", "Net", "EtcdAPI", "Wire", "COpenSSL", deque]),
         module(
-            "Profiling", ["HTTP", "Net", "Wire", "CPlatform", "Notation", "EtcdAPI", protobuf],
-            exclude: ["Protos"]),
+            "Profiling", ["HTTP", "Net", "CPlatform", "Notation", "EtcdAPI", protobuf], exclude: ["Protos"]),
         module(
             "Tracing", ["GoFlags", "HTTP", "Net", "TLS", "Wire", "Telemetry", "EtcdAPI", logging, protobuf],
             exclude: ["Protos"]),
@@ -359,36 +361,27 @@ subject(
 subject(
     "Programs",
     [
-        .executableTarget(
-            name: "etcd", dependencies: ["Server", "Forwarding", "GRPCProxy", "CAllocator", "CPlatform"],
-            swiftSettings: strict, plugins: ["CommitPlugin"]
-        ),
-        .executableTarget(name: "sim", dependencies: ["Simulation", arguments], swiftSettings: strict),
-        .executableTarget(
-            name: "etcdutl", dependencies: ["OfflineCommands", "Terminal"], swiftSettings: strict),
-        .executableTarget(
-            name: "etcd-dump-db", dependencies: ["Inspection", "Terminal", arguments], swiftSettings: strict),
-        .executableTarget(
-            name: "etcd-dump-snap", dependencies: ["Inspection", "Terminal", arguments], swiftSettings: strict
-        ),
-        .executableTarget(
-            name: "etcd-dump-logs", dependencies: ["Inspection", "Terminal", arguments], swiftSettings: strict
-        ),
-        .executableTarget(
-            name: "etcdctl",
-            dependencies: [
+        program(
+            "etcd", ["Server", "Forwarding", "GRPCProxy", "CAllocator", "CPlatform"],
+            plugins: ["CommitPlugin"]),
+        program("sim", ["Simulation", arguments]),
+        program("etcdutl", ["OfflineCommands", "Terminal"]),
+        program("etcd-dump-db", ["Inspection", "Terminal", arguments]),
+        program("etcd-dump-snap", ["Inspection", "Terminal", arguments]),
+        program("etcd-dump-logs", ["Inspection", "Terminal", arguments]),
+        program(
+            "etcdctl",
+            [
                 "CMalloc", "Console", "KubernetesObjects",
                 "EtcdClient", "OfflineCommands", "EtcdAPI", "GoFlags", "Net", "Telemetry", "Terminal", "Wire",
                 "Doctor", "Undo", "Archive", "Notation", protobuf,
-            ],
-            swiftSettings: strict),
-        .executableTarget(
-            name: "benchmark",
-            dependencies: [
+            ]),
+        program(
+            "benchmark",
+            [
                 "LoadGeneration", "EtcdClient", "EtcdAPI", "HTTP", "TLS", "Net", "MVCC", "Telemetry",
                 "Terminal", "Wire", arguments, protobuf,
-            ],
-            swiftSettings: strict),
+            ]),
         tests("EtcdctlTests", ["etcdctl", "Archive"]),
     ])
 
