@@ -14,8 +14,7 @@ import PackageDescription
 let common =
     warnings + [.enableUpcomingFeature("ExistentialAny"), .enableUpcomingFeature("MemberImportVisibility")]
 
-/// Modules mark what is unsafe besides. Tests do not: the `#expect` macro expands into code that
-/// cannot be marked. Nor does generated code.
+/// Modules also mark what is unsafe. Tests cannot, because of the code into which `#expect` expands.
 let strict: [SwiftSetting] = common + [.strictMemorySafety()]
 
 let protobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: "swift-protobuf")
@@ -25,12 +24,16 @@ let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-col
 let histogram: Target.Dependency = .product(name: "Histogram", package: "hdrhistogram-swift")
 let arguments: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 
-/// A module of the house; `dependencies` is all that tools/tidy lets it import. Every one may check its
-/// invariants.
-func module(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
+/// A module of the house; tools/tidy lets it import only `dependencies` and Invariants.
+func module(_ name: String, _ dependencies: [Target.Dependency], exclude: [String] = []) -> Target {
     .target(
-        name: name, dependencies: ["Invariants"] + dependencies, exclude: ["README.md"], swiftSettings: strict
-    )
+        name: name, dependencies: ["Invariants"] + dependencies, exclude: ["README.md"] + exclude,
+        swiftSettings: strict)
+}
+
+/// An executable, with the settings of a module.
+func program(_ name: String, _ modules: [Target.Dependency], plugins: [Target.PluginUsage] = []) -> Target {
+    .executableTarget(name: name, dependencies: modules, swiftSettings: strict, plugins: plugins)
 }
 
 /// Every test target has the helpers of Tests/TestSupport. Tests are not optimised even when the modules
@@ -136,13 +139,15 @@ subject(
         module("FileOwner", []),
         module("Time", []),
         module("GoFlags", ["Wire"]),
+        module("Notation", ["GoFlags", "Wire"]),
         module("Terminal", ["GoFlags", "Wire", "CPlatform", arguments]),
-        module("Telemetry", ["FileOwner", "Wire", "CPlatform", "CZlib", logging]),
+        module("Telemetry", ["FileOwner", "Wire", "CPlatform", "CZlib", "Notation", logging]),
         tests("InvariantsTests", ["Invariants"]),
         tests("WireTests", ["Wire"]),
         tests("EtcdAPITests", ["EtcdAPI", protobuf]),
         tests("FileOwnerTests", ["FileOwner"]),
         tests("GoFlagsTests", ["GoFlags"]),
+        tests("NotationTests", ["Notation", "GoFlags"]),
         tests("TerminalTests", ["Terminal", "Wire", arguments]),
         tests("TelemetryTests", ["Telemetry", logging]),
     ])
@@ -162,7 +167,7 @@ subject(
         module("HPACK", []),
         module("Scheduling", [deque]),
         module("Net", ["Time", "CPlatform", heap]),
-        module("TLS", ["FileOwner", "Net", "COpenSSL", "CPlatform"]),
+        module("TLS", ["FileOwner", "Net", "COpenSSL", "CPlatform", "Wire", "Notation"]),
         module("HTTP", ["HPACK", "CZlib", "Net", "Wire", "CPlatform", "Scheduling", deque]),
         tests("HPACKTests", ["HPACK", "CNgHTTP2"]),
         tests("SchedulingTests", ["Scheduling"]),
@@ -200,7 +205,7 @@ subject(
 subject(
     "Backup",
     [
-        module("Archive", ["Pacing", "Journal", "Raft", "Wire", "CPlatform"]),
+        module("Archive", ["Pacing", "Journal", "Raft", "Wire", "CPlatform", "Notation"]),
         module(
             "Transfer",
             [
@@ -215,19 +220,22 @@ subject(
     "Serving",
     [
         module("Gateway", ["Scheduling", "HTTP", "Net", "EtcdAPI", "Wire", "COpenSSL", deque]),
-        module("Profiling", ["HTTP", "Net", "Wire", "CPlatform"]),
-        module("Tracing", ["GoFlags", "HTTP", "Net", "TLS", "Wire", "Telemetry", logging]),
+        module(
+            "Profiling", ["HTTP", "Net", "CPlatform", "Notation", "EtcdAPI", protobuf], exclude: ["Protos"]),
+        module(
+            "Tracing", ["GoFlags", "HTTP", "Net", "TLS", "Wire", "Telemetry", "EtcdAPI", logging, protobuf],
+            exclude: ["Protos"]),
         module(
             "Services",
             [
                 "Replication", "Raft", "Store", "MVCC", "Backend", "HTTP", "Net", "EtcdAPI", "Wire",
-                "Telemetry", "Scheduling", deque, protobuf, logging,
+                "Telemetry", "Scheduling", "Notation", "GoFlags", deque, protobuf, logging,
             ]),
         module(
             "Peers",
             [
                 "Pacing", "Net", "HTTP", "TLS", "Transfer", "Raft", "Journal", "Store", "EtcdAPI", "Wire",
-                "Telemetry", logging,
+                "Telemetry", "Notation", logging,
             ]),
         tests("GatewayTests", ["Gateway", "HTTP", "EtcdAPI", "Wire", protobuf]),
         tests("ProfilingTests", ["Profiling", "Wire"]),
@@ -252,7 +260,7 @@ subject(
                 "EtcdClient", "EtcdAPI", "Archive", "Transfer", "Journal", "Wire", "KubernetesObjects", heap,
                 protobuf,
             ]),
-        module("Doctor", ["EtcdClient", "EtcdAPI", "Telemetry", "Wire"]),
+        module("Doctor", ["EtcdClient", "EtcdAPI", "Telemetry", "Wire", "Notation"]),
         .target(
             name: "Console",
             dependencies: [
@@ -261,7 +269,7 @@ subject(
             ],
             exclude: ["README.md", "Pages"], swiftSettings: strict, plugins: ["PagesPlugin"]),
         module("KubernetesObjects", ["Archive", "Wire"]),
-        module("EtcdClient", ["Net", "HTTP", "TLS", "EtcdAPI", logging, protobuf]),
+        module("EtcdClient", ["Net", "HTTP", "TLS", "EtcdAPI", "Wire", "Notation", logging, protobuf]),
         tests("UndoTests", ["Undo", "Archive", "EtcdAPI"]),
         tests("DoctorTests", ["Doctor", "EtcdAPI"]),
         tests("ConsoleTests", ["Console", "EtcdAPI"]),
@@ -275,7 +283,7 @@ subject(
     [
         module(
             "DaemonConfiguration",
-            ["GoFlags", "Net", "Store", "Raft", "Telemetry", "Wire", "CPlatform", "CYAML"]),
+            ["GoFlags", "Net", "Store", "Raft", "Telemetry", "Wire", "CPlatform", "CYAML", "Notation"]),
         module(
             "MemberCore",
             [
@@ -295,7 +303,8 @@ subject(
                 "Pacing", "MemberCore", "Archive", "FileOwner", "Scheduling", "Doctor", "EtcdClient", "Undo",
                 "Services", "Peers", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
                 "HTTP", "TLS", "Gateway", "Profiling", "Tracing", "DaemonConfiguration", "Console",
-                "Net", "EtcdAPI", "Wire", "Telemetry", "CPlatform", "COpenSSL", "GoFlags", logging, protobuf,
+                "Net", "EtcdAPI", "Wire", "Telemetry", "CPlatform", "COpenSSL", "GoFlags", "Notation",
+                logging, protobuf,
             ]),
         module(
             "Simulation",
@@ -329,7 +338,7 @@ subject(
             "GRPCProxy",
             [
                 "EtcdClient", "GoFlags", "Profiling", "HTTP", "Net", "TLS", "EtcdAPI", "Wire", "Telemetry",
-                "Scheduling", deque, logging, protobuf,
+                "Scheduling", "Notation", deque, logging, protobuf,
             ]),
         module(
             "OfflineCommands",
@@ -341,7 +350,7 @@ subject(
             "Inspection",
             [
                 "Transfer", "Backend", "Bolt", "MVCC", "Store", "Journal", "Raft", "Terminal", "Wire",
-                "EtcdAPI", "CPlatform",
+                "EtcdAPI", "CPlatform", "Notation",
             ]),
         module(
             "LoadGeneration",
@@ -361,36 +370,27 @@ subject(
 subject(
     "Programs",
     [
-        .executableTarget(
-            name: "etcd", dependencies: ["Server", "Forwarding", "GRPCProxy", "CAllocator", "CPlatform"],
-            swiftSettings: strict, plugins: ["CommitPlugin"]
-        ),
-        .executableTarget(name: "sim", dependencies: ["Simulation", arguments], swiftSettings: strict),
-        .executableTarget(
-            name: "etcdutl", dependencies: ["OfflineCommands", "Terminal"], swiftSettings: strict),
-        .executableTarget(
-            name: "etcd-dump-db", dependencies: ["Inspection", "Terminal", arguments], swiftSettings: strict),
-        .executableTarget(
-            name: "etcd-dump-snap", dependencies: ["Inspection", "Terminal", arguments], swiftSettings: strict
-        ),
-        .executableTarget(
-            name: "etcd-dump-logs", dependencies: ["Inspection", "Terminal", arguments], swiftSettings: strict
-        ),
-        .executableTarget(
-            name: "etcdctl",
-            dependencies: [
+        program(
+            "etcd", ["Server", "Forwarding", "GRPCProxy", "CAllocator", "CPlatform"],
+            plugins: ["CommitPlugin"]),
+        program("sim", ["Simulation", arguments]),
+        program("etcdutl", ["OfflineCommands", "Terminal"]),
+        program("etcd-dump-db", ["Inspection", "Terminal", arguments]),
+        program("etcd-dump-snap", ["Inspection", "Terminal", arguments]),
+        program("etcd-dump-logs", ["Inspection", "Terminal", arguments]),
+        program(
+            "etcdctl",
+            [
                 "CMalloc", "Console", "KubernetesObjects",
                 "EtcdClient", "OfflineCommands", "EtcdAPI", "GoFlags", "Net", "Telemetry", "Terminal", "Wire",
-                "Doctor", "Undo", "Archive", protobuf,
-            ],
-            swiftSettings: strict),
-        .executableTarget(
-            name: "benchmark",
-            dependencies: [
+                "Doctor", "Undo", "Archive", "Notation", protobuf,
+            ]),
+        program(
+            "benchmark",
+            [
                 "LoadGeneration", "EtcdClient", "EtcdAPI", "HTTP", "TLS", "Net", "MVCC", "Telemetry",
                 "Terminal", "Wire", arguments, protobuf,
-            ],
-            swiftSettings: strict),
+            ]),
         tests("EtcdctlTests", ["etcdctl", "Archive"]),
     ])
 

@@ -67,9 +67,8 @@ enum ConfigurationFile {
                 let odd = key.first(where: { !$0.isASCII && ($0.properties.isWhitespace || $0 == "\u{200b}") }
                 )
             else { continue }
-            let digits = String(odd.value, radix: 16, uppercase: true)
             return "line \(number) has a no-break or other special space "
-                + "(U+\(String(repeating: "0", count: 4 - digits.count))\(digits)): replace it by a plain one"
+                + "(U+\(hexText(odd.value, width: 4).uppercased())): replace it by a plain one"
         }
         return nil
     }
@@ -176,6 +175,8 @@ enum ConfigurationFile {
     {
         switch flag.target {
         case .string: return try text(node, key)
+        case .choice(_, let words) where words.contains(node.text?.lowercased() ?? ""):
+            return node.text?.lowercased()
         case .choice, .urls, .urlsOrNone, .features:
             let text = try text(node, key)
             return text.isEmpty ? nil : text
@@ -215,11 +216,11 @@ enum ConfigurationFile {
         return texts
     }
 
-    /// The decimal digits of a number that `Number` can hold.
+    /// The decimal digits of a number that `Number` can hold. It may stand in quotes, as templates write it.
     private static func number<Number: FixedWidthInteger>(
         _ node: YAMLNode, _ key: String, as: Number.Type, _ type: String
     ) throws(ConfigurationFailure) -> String {
-        guard case .scalar(let scalar) = node, node.kind == "number", let digits = scalar.number else {
+        guard case .scalar(let scalar) = node, let digits = scalar.number else {
             throw mismatch(node, key, type)
         }
         guard Number(digits) != nil else { throw mismatch(node, key, type, found: "number \(digits)") }

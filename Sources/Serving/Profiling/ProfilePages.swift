@@ -1,6 +1,7 @@
 import Glibc
 import HTTP
 import Net
+import Notation
 
 /// The pages below `/debug/pprof/` of one event loop.
 package final class ProfilePages: WebApplication {
@@ -44,7 +45,7 @@ package final class ProfilePages: WebApplication {
     private func profile(_ query: String, _ responder: WebResponder) {
         let wanted = query.split(separator: "&").first { $0.hasPrefix("seconds=") }?.dropFirst(8)
         guard let seconds = wanted.map({ Int($0) }) ?? 30, (1...Self.secondsMax).contains(seconds) else {
-            return responder.respond(.text(400, "seconds is a number from 1 to \(Self.secondsMax)\n"))
+            return responder.respond(.text(400, "seconds must be a number from 1 to \(Self.secondsMax)\n"))
         }
         count += 1
         let number = count
@@ -65,18 +66,15 @@ package final class ProfilePages: WebApplication {
 
     /// Takes a profile on the thread that calls, which waits as long.
     private static func taken(_ time: Duration, _ pause: Doorbell) -> WebResponse {
-        var now = timespec()
-        unsafe clock_gettime(CLOCK_REALTIME, &now)
+        let began = Duration.microseconds(Dates.now())
         do throws(Sampling.Problem) {
             let places = try Sampling.run(for: time, pause)
-            var profile = Profile(
-                places, files: ProgramFile.all(), time: time,
-                began: .seconds(now.tv_sec) + .nanoseconds(now.tv_nsec))
+            let profile = Profile(places, files: ProgramFile.all(), time: time, began: began)
             let headers = [
                 WebHeader("Content-Type", "application/octet-stream"),
                 WebHeader("Content-Disposition", "attachment; filename=\"profile\""),
             ]
-            return WebResponse(status: 200, headers: headers, body: profile.encoded())
+            return WebResponse(status: 200, headers: headers, body: profile.encoded)
         } catch {
             let reason = error.errno == EBUSY ? "cpu profiling already in use" : "error \(error.errno)"
             return .text(500, "Could not enable CPU profiling: \(reason)\n")

@@ -1,5 +1,6 @@
 import EtcdClient
 import Net
+import Notation
 
 /// What the proxy listens with and where the members are: all that is found out before anything is served,
 /// so that what is wrong with the flags ends the start.
@@ -24,7 +25,7 @@ struct ProxySockets: Sendable {
             return
         }
         guard let scheme = ["http://", "https://"].first(where: { rest.hasPrefix($0) }) else {
-            throw ProxyFailure("--metrics-addr is a URL, http://host:port or https://host:port, not \(rest)")
+            throw ProxyFailure("--metrics-addr must be http://host:port or https://host:port, not \(rest)")
         }
         if isMetricsSecure, !options.isSecure {
             throw ProxyFailure("--metrics-addr is an https URL, which needs --cert-file and --key-file")
@@ -38,12 +39,8 @@ struct ProxySockets: Sendable {
 
     /// Of `host:port`; without a host it is every address.
     private static func address(_ text: String, _ flag: String) throws(ProxyFailure) -> Address {
-        guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[text.index(after: colon)...]) else {
-            throw ProxyFailure("--\(flag) must be host:port, not \(text)")
-        }
-        var host = text[..<colon]
-        if host.hasPrefix("["), host.hasSuffix("]") { host = host.dropFirst().dropLast() }
-        return (host: String(host), port: port)
+        if let address = ServerURL.address(text) { return address }
+        throw ProxyFailure("--\(flag) must be host:port, not \(text)")
     }
 
     private static func listen(_ address: Address, _ flag: String) throws(ProxyFailure) -> ListeningSocket {

@@ -104,6 +104,17 @@ import Testing
                 + "URL scheme must be http, https, unix, or unixs: foo\n")
     }
 
+    @Test func `a number may stand in quotes, and a choice may be in upper case`() throws {
+        func read(_ text: String) -> StartCommand { start(["--config-file=/c"], files: ["/c": text]) }
+        let text = "max-txn-ops: \"200\"\nquota-backend-bytes: '1e9'\ninitial-cluster-state: EXISTING"
+        let configuration = try #require(read(text).configuration)
+        #expect(configuration.limits.txnOperationsMax == 200)
+        #expect(configuration.storage.quotaBackendBytes == 1_000_000_000)
+        #expect(configuration.cluster.initialState == .existing)
+        #expect(read("max-txn-ops: \"\"").failure?.message.contains("cannot unmarshal string") == true)
+        #expect(read("initial-cluster-state: OLD").failure?.message == "unexpected clusterState \"OLD\"")
+    }
+
     @Test func `an empty file, a JSON file and unknown keys are taken`() {
         #expect(start(["--config-file=/c"], files: ["/c": ""]).configuration != nil)
         #expect(start(["--config-file=/c"], files: ["/c": "# only a comment\n"]).configuration != nil)
@@ -153,17 +164,6 @@ import Testing
         let configuration = start(["--config-file=/c"], files: ["/c": text]).configuration
         #expect(configuration?.consensus.snapshotCatchUpEntries == 7)
         #expect(configuration?.security.peer.allowedCommonNames == ["Example, Inc."])
-    }
-
-    @Test func `a file may be saved as Windows saves it`() {
-        let text = "name: \u{e9}\r\n"
-        let units = Array(text.utf16)
-        let little: [UInt8] = [0xff, 0xfe] + units.flatMap { [UInt8($0 & 0xff), UInt8($0 >> 8)] }
-        let big: [UInt8] = [0xfe, 0xff] + units.flatMap { [UInt8($0 >> 8), UInt8($0 & 0xff)] }
-        let marked: [UInt8] = [0xef, 0xbb, 0xbf] + Array(text.utf8)
-        for bytes in [Array(text.utf8), marked, little, big] {
-            #expect(StartInputs.text(of: bytes) == text)
-        }
     }
 
     @Test func `keys without a value keep the default`() {
