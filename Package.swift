@@ -115,14 +115,8 @@ subject(
         .systemLibrary(name: "CNgHTTP2", providers: [.apt(["libnghttp2-dev"])]),
     ])
 
-subject(
-    "Plugins",
-    [
-        // Puts the files of the console into the program.
-        .plugin(name: "PagesPlugin", capability: .buildTool()),
-        // For `etcd --version`.
-        .plugin(name: "CommitPlugin", capability: .buildTool()),
-    ])
+// They put the files of the console, and the commit for `etcd --version`, into the programs.
+subject("Plugins", ["PagesPlugin", "CommitPlugin"].map { .plugin(name: $0, capability: .buildTool()) })
 
 subject(
     "Support",
@@ -299,12 +293,11 @@ subject(
         module(
             "Server",
             [
-                "Drivers",
                 "Pacing", "MemberCore", "Archive", "FileOwner", "Scheduling", "Doctor", "EtcdClient", "Undo",
                 "Services", "Peers", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
                 "HTTP", "TLS", "Gateway", "Profiling", "Tracing", "DaemonConfiguration", "Console",
                 "Net", "EtcdAPI", "Wire", "Telemetry", "CPlatform", "COpenSSL", "GoFlags", "Notation",
-                logging, protobuf,
+                "Drivers", logging, protobuf,
             ]),
         module(
             "Simulation",
@@ -323,9 +316,9 @@ subject(
         tests(
             "ServerTests",
             [
-                "MemberCore", "Drivers",
                 "Server", "Services", "HTTP", "Telemetry", "Journal", "Raft", "Replication", "Store", "MVCC",
-                "Backend", "EtcdAPI", "Net", "Simulation", "DaemonConfiguration", logging,
+                "Backend", "EtcdAPI", "Net", "Simulation", "DaemonConfiguration", "MemberCore", "Drivers",
+                logging,
             ]),
         tests("SimulationTests", ["Simulation", "Raft", "Journal", "Store"], exclude: ["mutations.toml"]),
     ])
@@ -381,9 +374,8 @@ subject(
         program(
             "etcdctl",
             [
-                "CMalloc", "Console", "KubernetesObjects",
                 "EtcdClient", "OfflineCommands", "EtcdAPI", "GoFlags", "Net", "Telemetry", "Terminal", "Wire",
-                "Doctor", "Undo", "Archive", "Notation", protobuf,
+                "Doctor", "Undo", "Archive", "Notation", "CMalloc", "Console", "KubernetesObjects", protobuf,
             ]),
         program(
             "benchmark",
@@ -394,8 +386,7 @@ subject(
         tests("EtcdctlTests", ["etcdctl", "Archive"]),
     ])
 
-// The timing of the micro benchmarks brings packages that nothing else needs: `tools/benchmark micro` asks
-// for it.
+// Only `tools/benchmark micro` asks for this target, because it brings packages that nothing else needs.
 if Context.environment["SWIFT_ETCD_MICRO"] != nil {
     // Without its traits: their packages are for other platforms, and count what `allocations` counts.
     package.dependencies.append(

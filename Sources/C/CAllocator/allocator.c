@@ -11,10 +11,11 @@
 // Freed pages are kept for a second, not ten.
 const char *malloc_conf = "max_background_threads:1,dirty_decay_ms:1000";
 
-// Where the kernel gives huge pages to all, each stack and each arena would take 2 MiB at its first byte. This
-// runs before any library has touched memory.
+// Where the kernel gives huge pages to all, each stack and each arena would take 2 MiB at its first byte.
+// This runs before any library has touched memory.
 static void refuse_huge_pages(void) { prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0); }
-__attribute__((used, retain, section(".preinit_array"))) static void (*const first_step)(void) = refuse_huge_pages;
+__attribute__((used, retain, section(".preinit_array")))
+static void (*const first_step)(void) = refuse_huge_pages;
 
 static bool is_configured(const char *option) {
     const char *settings = getenv("MALLOC_CONF");

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #if MDB_VERSION_MAJOR != 0 || MDB_VERSION_MINOR != 9
-#error "Build with LMDB 0.9. The files of other releases differ, so every database would be taken for damaged."
+#error "Build with LMDB 0.9. The files of other releases differ, so every database would seem damaged."
 #endif
 
 /// LMDB's own order of keys (their bytes, then their length), told by eight bytes at a time: those of one

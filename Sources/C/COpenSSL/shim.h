@@ -49,8 +49,8 @@ static inline void openssl_start(void) {
   OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG | OPENSSL_INIT_NO_ATEXIT, NULL);
 }
 
-// The key exchanges of Go's crypto/tls. OpenSSL would add the finite fields, of which the largest takes 140 ms
-// before the client has shown who it is. A client sends its shares for those with a star.
+// The key exchanges of Go's crypto/tls. OpenSSL would add the finite fields, of which the largest takes 140
+// ms before the client has shown who it is. A client sends its shares for those with a star.
 #if OPENSSL_VERSION_NUMBER >= 0x30500000L
 #define OPENSSL_GO_GROUPS "*X25519MLKEM768:SecP256r1MLKEM768:SecP384r1MLKEM1024:*X25519:P-256:P-384:P-521"
 #else

@@ -347,18 +347,6 @@ void platform_close(int descriptor) { close(descriptor); }
 
 void platform_remove_file(const char *path) { unlink(path); }
 
-int64_t platform_monotonic_ns(void) {
-    struct timespec time;
-    clock_gettime(CLOCK_MONOTONIC, &time);
-    return (int64_t)time.tv_sec * 1000000000 + time.tv_nsec;
-}
-
-int64_t platform_boot_ns(void) {
-    struct timespec time;
-    clock_gettime(CLOCK_BOOTTIME, &time);
-    return (int64_t)time.tv_sec * 1000000000 + time.tv_nsec;
-}
-
 int64_t platform_descriptor_limit(void) {
     struct rlimit limit;
     if (getrlimit(RLIMIT_NOFILE, &limit) < 0) return INT32_MAX;
@@ -390,17 +378,4 @@ const char *platform_resolution_text(int error) { return gai_strerror(error); }
 
 int platform_bytes_equal(const void *left, const void *right, size_t count) {
     return memcmp(left, right, count) == 0;
-}
-
-void platform_http_date(uint8_t text[29]) {
-    static const char days[] = "SunMonTueWedThuFriSat";
-    static const char months[] = "JanFebMarAprMayJunJulAugSepOctNovDec";
-    time_t now = time(NULL);
-    struct tm utc;
-    gmtime_r(&now, &utc);
-    char line[64];
-    snprintf(line, sizeof line, "%.3s, %02d %.3s %04d %02d:%02d:%02d GMT", days + 3 * utc.tm_wday,
-             utc.tm_mday,
-             months + 3 * utc.tm_mon, utc.tm_year + 1900, utc.tm_hour, utc.tm_min, utc.tm_sec);
-    memcpy(text, line, 29);
 }

@@ -1,7 +1,7 @@
 import Raft
 
-/// What is wrong with a member, as of the last tick of its `HealthJudge`. Services, probes, metrics, `Remarks`
-/// and the guards of the membership read it, and judge nothing themselves.
+/// What is wrong with a member, as of the last tick of its `HealthJudge`. Services, probes, metrics,
+/// `Remarks` and the guards of the membership read it, and judge nothing themselves.
 package struct Health: Equatable, Sendable {
     package enum Disk: Sendable { case wal, database }
 

@@ -63,8 +63,8 @@ package struct ApplyDriver: ~Copyable {
         }
     }
 
-    /// The apply thread. It makes a turn whenever its doorbell rings, and then waits while a backlog is at its
-    /// bound, until `stop` arrives.
+    /// The apply thread. It makes a turn whenever its doorbell rings, and then waits while a backlog is at
+    /// its bound, until `stop` arrives.
     package static func run(_ shared: SharedWorker<Self>, _ switchboard: Switchboard, _ backlogs: Backlogs) {
         var isStopping = false
         while !isStopping {

@@ -66,8 +66,8 @@ package final class GuestTurns: Sendable {
         return true
     }
 
-    /// Gives the replica a turn if its alarm is due. The peers thread has to call this at the end of each pass,
-    /// and to wake at the time that it returns.
+    /// Gives the replica a turn if its alarm is due. The peers thread has to call this at the end of each
+    /// pass, and to wake at the time that it returns.
     package func keepAlarm(at now: MonotonicTime) -> MonotonicTime? {
         if let time = switchboard.replicaAlarm.time, time <= now {
             switchboard.replicaAlarm.clear()

@@ -62,7 +62,8 @@ package struct ReplicaDriver: ~Copyable {
         if let due = worker.turnDue { switchboard.replicaAlarm.set(due) }
     }
 
-    /// The replica thread. It makes a turn whenever its doorbell rings and at every tick, until `stop` arrives.
+    /// The replica thread. It makes a turn whenever its doorbell rings and at every tick, until `stop`
+    /// arrives.
     package static func run(_ shared: SharedWorker<Self>, bell: Doorbell, tickInterval: Duration) {
         shared.work { $0.begin() }
         var nextTick = MonotonicTime.now() + tickInterval

@@ -67,8 +67,9 @@ package struct ServicesContext: Sendable {
     package var boot: RequestIDs.Boot
     /// The clock of deadlines and leases; the same one the apply thread grants leases by.
     package var clock: @Sendable () -> MonotonicTime
-    /// The clock of the `LeaderLease`, if it is another one. It has to count a suspension of the machine, during
-    /// which the others elect a leader. `clock` must not, or a machine that wakes would end all its leases.
+    /// The clock of the `LeaderLease`, if it is another one. It has to count a suspension of the machine,
+    /// during which the others elect a leader. `clock` must not, or a machine that wakes would end all its
+    /// leases.
     package var bootClock: (@Sendable () -> Duration)?
     /// Told of each call that ends and how long it took.
     package var observeHandling: (@Sendable (Method, Duration) -> Void)?

@@ -6,7 +6,7 @@ package struct ChildProcess: Sendable {
     /// The programs for which `run` waits. It is nil once this process is about to end.
     private static let running = Mutex<Set<pid_t>?>([])
 
-    let id: pid_t
+    package let id: pid_t
 
     /// Starts the program. `variables` are added to ours, as `NAME=value`.
     package init(_ arguments: [[UInt8]], variables: [[UInt8]] = []) throws(Failure) {

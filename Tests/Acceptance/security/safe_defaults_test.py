@@ -65,7 +65,8 @@ def test_cors_lets_a_site_in(allowed):
         assert found == [200, 200 if allowed == "*" else 403]
 
 
-@pytest.mark.parametrize("path", ["/leases", "/leases/internal", "/members/hashkv", "/members/promote/1", "/raft", "/x"])
+@pytest.mark.parametrize(
+    "path", ["/leases", "/leases/internal", "/members/hashkv", "/members/promote/1", "/raft", "/x"])
 @pytest.mark.parametrize("framing", ["Content-Length: 65537\r\n\r\n", "Transfer-Encoding: chunked\r\n\r\n10001\r\n"])
 def test_a_large_body_at_a_small_page_of_the_peer_port_is_refused_before_it_comes(plain, path, framing):
     with socket.create_connection(("127.0.0.1", plain.peer_port), timeout=5) as link:

@@ -66,15 +66,14 @@ private func history() async throws -> FakeServer {
         let states = Record<LiveView.State>()
         let following = Task { for try await state in view { _ = states.append(state) } }
         defer { following.cancel() }
-        func becomes(stale: Bool) async throws -> Bool {
-            for _ in 0..<3000 where states.all.first?.isStale != stale {
-                try await Task.sleep(for: .milliseconds(10))
-            }
+        func becomes(stale: Bool) async -> Bool {
+            let deadline = ContinuousClock.now + .seconds(30)
+            while states.all.first?.isStale != stale, .now < deadline { await Task.yield() }
             return states.all.first?.isStale == stale
         }
-        #expect(try await becomes(stale: true))
+        #expect(await becomes(stale: true))
         _ = returns.append(true)
-        #expect(try await becomes(stale: false) && states.all.count == 1)
+        #expect(await becomes(stale: false) && states.all.count == 1)
     }
 
     @Test func `addresses stay sorted in the same two arrays`() async throws {

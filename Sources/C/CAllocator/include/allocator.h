@@ -8,7 +8,8 @@
 extern const char *malloc_conf;
 
 /// Starts the thread that returns freed pages, so that an idle member does that too. If there can be no such
-/// thread, no freed pages are kept. jemalloc itself would try before glibc is ready for it under some sandboxes.
+/// thread, no freed pages are kept. jemalloc itself would try before glibc is ready for it under some
+/// sandboxes.
 void allocator_return_freed_pages(void);
 
 /// Has freed pages returned to the kernel at once from now on, unless MALLOC_CONF says how long to keep them.

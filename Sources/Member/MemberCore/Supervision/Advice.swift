@@ -38,8 +38,9 @@ package enum Advice: Equatable, Sendable {
                 + "other, move their --data-dir away, and add them to it (docs/operating/troubleshooting.md)"
         case .giveUpBootstrap:
             "stop this member, move its --data-dir away, and start it with the other cluster's "
-                + "--initial-cluster and --initial-cluster-state=auto. If the new cluster is meant, remove this "
-                + "address from the other one, and restart this member (docs/operating/troubleshooting.md)"
+                + "--initial-cluster and --initial-cluster-state=auto. If the new cluster is meant, "
+                + "remove this address from the other one, and restart this member "
+                + "(docs/operating/troubleshooting.md)"
         case .add: "add it, by --members-file or `etcdctl member add`"
         case .replace: "replace it (docs/operating/members.md)"
         case .replaceMoved(let id):

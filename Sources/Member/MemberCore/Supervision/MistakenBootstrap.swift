@@ -1,8 +1,8 @@
 import Raft
 import Store
 
-/// Finds that this member has bootstrapped a cluster of its own at the address of another cluster's member, as
-/// a machine does that was installed anew. The clients of that cluster would take it for theirs.
+/// Finds that this member has bootstrapped a cluster of its own at the address of another cluster's member,
+/// as a machine does that was installed anew. The clients of that cluster would take it for theirs.
 ///
 /// Only a new cluster of one gives way: one that was bootstrapped a moment ago, or has never had a key. Its
 /// peer port has to be called by a member of another cluster, which dials only the URLs of its own members.

@@ -60,7 +60,7 @@ struct PeerVerdict {
                 .problem,
                 "\(name) runs etcd \(told.server), which cannot be in one cluster with this server. "
                     + (ClusterVersion(told.server) ?? .v3_1 > .newest
-                        ? "Run `etcdctl downgrade enable 3.7`, then stop all members before you swap the first"
+                        ? "Run `etcdctl downgrade enable 3.7`, then stop all members before you swap one"
                         : "Bring all members to a release from 3.1 to 3.7 first"))
         }
         releases.add(.fact, "\(name) runs etcd \(told.server), which may be in one cluster with this server")

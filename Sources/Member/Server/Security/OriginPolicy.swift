@@ -76,7 +76,8 @@ struct OriginPolicy {
 }
 
 extension WebRequest {
-    /// Many libraries send an `Origin` with a WebSocket too. A browser adds headers that a page cannot change.
+    /// Many libraries send an `Origin` with a WebSocket too. A browser adds headers that a page cannot
+    /// change.
     fileprivate var mayBeOfBrowser: Bool {
         header("Sec-WebSocket-Key") == nil || header("User-Agent")?.hasPrefix("Mozilla/") == true
             || header("Accept-Language") != nil

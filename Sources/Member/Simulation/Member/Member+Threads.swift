@@ -11,8 +11,8 @@ enum SimulatedThread: Int, CaseIterable {
     case replica, journal, catchUp, apply, flush, snapshot, loop, peers, passwords, jobs
 }
 
-/// Plays the kernel's scheduler for the daemon's drivers. A thread runs some time after its doorbell has rung,
-/// and at no other time, so a wake-up that a driver loses shows as a member that stands still.
+/// Plays the kernel's scheduler for the daemon's drivers. A thread runs some time after its doorbell has
+/// rung, and at no other time, so a wake-up that a driver loses shows as a member that stands still.
 extension Member {
     func tell(_ event: Replica.Event, in running: Running) { tell(.event(event), running) }
 

@@ -93,7 +93,7 @@ final class Running {
 
     /// Puts the workers of `member` together from what its start has found.
     init(_ member: Member, _ booted: consuming Boot, _ settings: MemberSettings) throws {
-        let scenario = member.cluster.scenario
+        let (scenario, serving) = (member.cluster.scenario, member.cluster.serving)
         let replica = try Replica(settings.replica, start: booted.start)
         loadedSnapshot = LoadedSnapshot(compression: booted.environment.compression)
         store = try MemberStore(
@@ -108,9 +108,7 @@ final class Running {
             drawn: scenario.isOld ? RequestIDs.cycle - 10 : 0)
         ids = source.ids(loop: RequestIDs.loopsMax - 1)
         beforeTurn = (replica.status, replica.configuration.voters)
-        let (recorder, serving) = (
-            Recorder(member, SimulatedRecordCache(member, boot)), member.cluster.serving
-        )
+        let recorder = Recorder(member, SimulatedRecordCache(member, boot))
         let demand = FlushDemand(
             keyspace: store.keyspace, policy: scenario.flushPolicy, membership: store.membership)
         let switchboard = try recorder.makeSwitchboard(demand)

@@ -1,17 +1,19 @@
 import FoundationEssentials
 import Glibc
+import Net
+import Terminal
 
 extension ChildProcess {
     /// Sends SIGTERM to the program and to all that it has started, and SIGKILL to those that are left after
     /// `grace`. Returns when that is done, or all have ended.
     ///
     /// They get no process group of their own, because that would take the terminal and its Ctrl-C from them.
-    package func end(within grace: Duration) {
+    func end(within grace: Duration) {
         let deadline = ContinuousClock.now + grace
         var family = Self.running(from: [id])
         for each in family { kill(each, SIGTERM) }
         while !family.isEmpty, ContinuousClock.now < deadline {
-            usleep(20_000)
+            Thread.pause(for: .milliseconds(20))
             family = Self.running(from: family)
         }
         for each in family { kill(each, SIGKILL) }
