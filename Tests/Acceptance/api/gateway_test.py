@@ -132,11 +132,12 @@ def test_old_clients_find_it_under_old_names(server):
         assert post(server, f"{prefix}/kv/range", {"key": text(b"old")})[1]["count"] == "1"
 
 
-def test_a_browser_of_another_site_may_ask(server):
-    link = connection(server)
-    link.request("OPTIONS", "/v3/kv/put", headers={"Origin": "http://else.where"})
-    answer = link.getresponse()
-    assert (answer.status, answer.read()) == (200, b"")
+def test_a_browser_of_another_site_may_ask_if_cors_allows_it():
+    with Server(OURS, "--cors=*").start() as server:
+        link = connection(server)
+        link.request("OPTIONS", "/v3/kv/put", headers={"Origin": "http://else.where"})
+        answer = link.getresponse()
+        assert (answer.status, answer.read()) == (200, b"")
     for name, value in [
         ("Origin", "*"), ("Methods", "POST, GET, OPTIONS, PUT, DELETE"),
         ("Headers", "accept, content-type, authorization"),

@@ -301,12 +301,10 @@ def test_a_page_of_another_origin_can_neither_write_nor_frame(browser, store, fo
         assert page.evaluate(WRITE, [store.url, body]) and store.pair("/foreign")["version"] == "4"
 
 
-def test_without_the_flag_there_is_no_console_and_the_gateway_is_open_as_in_etcd():
+def test_without_the_flag_there_is_no_console():
     with Server(OURS).start() as server:
         status, _, text = ask(f"http://{server.endpoint}/ui/")
         assert status == 404 and "--enable-ui" in text
-        status, headers, _ = ask(f"http://{server.endpoint}/v3/maintenance/status", b"{}", Origin="http://app.test")
-        assert (status, headers["Access-Control-Allow-Origin"]) == (200, "*")
     with Server(OURS, "--enable-ui", "--enable-grpc-gateway=false") as server:
         done = subprocess.run(server.command(), capture_output=True, text=True, timeout=60, check=False)
         assert done.returncode != 0 and "--enable-ui needs the JSON gateway" in done.stderr

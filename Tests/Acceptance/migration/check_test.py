@@ -159,10 +159,12 @@ def test_a_first_start_is_checked_from_flags_variables_or_a_file_and_nothing_is_
 
 def test_a_release_that_may_not_be_mixed_and_a_removed_member_are_problems():
     class Old(http.server.BaseHTTPRequestHandler):
+        versions = b'{"etcdserver":"3.0.17","etcdcluster":"3.0.0"}'
+
         def do_GET(self):
             self.send_response(200)
             self.end_headers()
-            self.wfile.write(b'{"etcdserver":"3.0.17","etcdcluster":"3.0.0"}')
+            self.wfile.write(self.versions)
 
     with Cluster(*QUICK, "--strict-reconfig-check=false", binary=REAL_3_4, size=2) as cluster:
         first, second = cluster.members
@@ -180,6 +182,8 @@ def test_a_release_that_may_not_be_mixed_and_a_removed_member_are_problems():
             stack.callback(old.shutdown)
             assert_wrong(first, earlier, releases="m2 runs etcd 3.0.17, which cannot be in one cluster")
             assert_refused_untouched(first, earlier, "m2 runs etcd 3.0.17, which cannot be in one cluster")
+            Old.versions = b'{"etcdserver":"3.8.0","etcdcluster":"3.8.0"}'
+            assert_wrong(first, earlier, releases="Run `etcdctl downgrade enable 3.7`")
 
 
 @in_own_network

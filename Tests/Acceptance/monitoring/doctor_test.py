@@ -33,6 +33,9 @@ def test_members_that_are_only_slow_are_asked_again_and_not_restored():
 def test_endpoints_of_two_clusters_are_found_in_any_order(binary):
     with unstarted(Cluster(*QUICK, binary=binary)) as cluster:
         cluster.members[0].initial = cluster.initial_of(cluster.members[:1])
+        # A cluster that is new or empty would give way to the other one.
+        assert cluster.members[0].start().etcdctl("put", "key", "1")[0] == 0
+        cluster.members[0].kill()
         start(cluster.members[1:])
         cluster.members[0].start()
         for members in (cluster.members, cluster.members[::-1]):
