@@ -38,6 +38,7 @@ extension DirectoryRecovery {
         logger.error("\(text)")
         try directory.noteLostWrites(text, on: disk)
         try healingMark.remove()
+        log.release(upTo: position.id.index)
         announce(log.metadata, log.hardState, raised.state)
         let start = Node.Restart(
             hardState: log.hardState, compacted: position.id, entries: [], applied: position)
