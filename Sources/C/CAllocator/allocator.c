@@ -12,7 +12,7 @@
 const char *malloc_conf = "max_background_threads:1,dirty_decay_ms:1000";
 
 // Where the kernel gives huge pages to all, each stack and each arena would take 2 MiB at its first byte.
-// This runs before any library has touched memory.
+// This runs before the libraries start. Only a static glibc allocates earlier, which takes two such pages.
 static void refuse_huge_pages(void) { prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0); }
 __attribute__((used, retain, section(".preinit_array")))
 static void (*const first_step)(void) = refuse_huge_pages;

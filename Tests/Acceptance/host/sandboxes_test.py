@@ -14,12 +14,13 @@ from framework.members.servers import OURS, TEST_PROGRAMS, Server, eventually
 MEBIBYTE = 1 << 20
 
 
-def test_a_member_takes_no_huge_pages():
+def test_a_member_refuses_huge_pages():
     # The variable asks for them on hosts that give them only on request.
     with Server(OURS, environment={"MALLOC_CONF": "thp:always"}) as server:
         process = pathlib.Path(f"/proc/{server.start().process.pid}")
         assert "THP_enabled:\t0" in (process / "status").read_text()
-        assert re.search(r"AnonHugePages: +0 kB", (process / "smaps_rollup").read_text())
+        # Linked statically, glibc allocates before any code of ours runs. That takes two, and all would take 17.
+        assert int(re.search(r"AnonHugePages: +(\d+)", (process / "smaps_rollup").read_text())[1]) <= 2 * 2048
 
 
 @pytest.mark.parametrize("refused", ["writable code", "clone3"])
