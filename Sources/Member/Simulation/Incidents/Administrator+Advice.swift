@@ -69,6 +69,8 @@ extension Administrator {
         others.forEach(cluster.operating.retire)
         suspect([survivor])
         referee.allowLoss(after: index)
+        // A start that raises the revision is not compared before it has done that.
+        if let (state, index) = survivor.stored { referee.past.lastSeen[survivor.id] = (index, state.digest) }
         survivor.isForced = true
         start([survivor])
         recover(.byItself)

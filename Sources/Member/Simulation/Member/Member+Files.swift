@@ -103,11 +103,17 @@ extension Member {
 
     /// The index of the database, or 0 if that has no state of the present history.
     private var storedIndex: LogIndex {
+        guard let (state, index) = stored, cluster.referee.has(state, at: index) else { return LogIndex(0) }
+        return index
+    }
+
+    /// What the database has while the member is down.
+    var stored: (state: ObservedState, index: LogIndex)? {
         guard let environment = try? Environment(path: directory.database, options: recovery.databaseOptions),
             let index = try? StoredState.load(from: environment).consistentIndex,
-            let state = try? ObservedState(environment), cluster.referee.has(state, at: index)
-        else { return LogIndex(0) }
-        return index
+            let state = try? ObservedState(environment)
+        else { return nil }
+        return (state, index)
     }
 
     private var loggedEntries: [(entry: Entry, path: String, offset: Int)] {

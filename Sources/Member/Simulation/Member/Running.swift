@@ -113,8 +113,8 @@ final class Running {
             keyspace: store.keyspace, policy: scenario.flushPolicy, membership: store.membership)
         let switchboard = try recorder.makeSwitchboard(demand)
         (self.recorder, self.switchboard, bells) = (recorder, switchboard, switchboard.simulatedBells)
-        let machine = StateMachine(store, booted.state, boot: source) {
-            switchboard.tellLoops(.compacted(through: $0))
+        let machine = StateMachine(store, booted.state, boot: source) { [weak switchboard] in
+            switchboard?.tellLoops(.compacted(through: $0))
         }
         self.machine = machine
         if let size = serving.previousBytesMax { machine.previousBytesMax = size }

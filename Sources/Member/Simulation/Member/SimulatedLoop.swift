@@ -161,5 +161,7 @@ final class SimulatedLoop {
         while services.endOfPass() {}
         // Sessions that were held back are let go at the first tick at which nothing of theirs waits.
         services.tick(now: member.now)
+        // A job that waits may hold the services, and they hold its pool.
+        while switchboard.jobs.next(at: member.now) != nil {}
     }
 }
