@@ -18,7 +18,7 @@ from framework.commands.doctor import findings
 from framework.members.clusters import Cluster
 from framework.members.logs import rejections
 from framework.members.metrics import until
-from framework.members.servers import OURS, REAL, REAL_3_4, Server, eventually
+from framework.members.servers import OURS, REAL, REAL_3_4, Server
 from framework.migration.mixed import enable_auth, lead, mixed, run, swap, token
 from framework.security.certificates import LOCAL, SecureCluster, SecureServer, make, revoke
 
