@@ -21,7 +21,7 @@ SIDES = ["--a", "127.0.0.1:1", "--b", "127.0.0.1:2"]
     (["--html", "x"], "with --json"),
     (["--record", "x"], "that load's own command"),
     (["--endpoints", "127.0.0.1:2379"], "give --a and --b"),
-    (["--pid-a", "1"], "a ratio needs both"),
+    (["--pid-a", "1"], "A ratio needs both"),
     (["--load", "watch-latency", "--val-size", "4"], "--val-size is too small"),
 ], ids=lambda each: each[0] if isinstance(each, list) else "")
 def test_flags_of_one_server_are_refused_with_a_remedy(arguments, remedy):

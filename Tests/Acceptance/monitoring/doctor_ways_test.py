@@ -138,7 +138,7 @@ def test_tls(tmp_path):
 
 
 def test_certificates(tmp_path):
-    with SecureCluster(tmp_path, *FLAGS) as cluster:
+    with SecureCluster(tmp_path, *FLAGS, "--peer-cert-allowed-cn=m1,m2,m3") as cluster:
         one = f"--endpoints={cluster.members[0].endpoint}"
         walk(cluster, [
             Way([one, *cluster.credentials]),
