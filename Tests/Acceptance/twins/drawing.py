@@ -2,7 +2,7 @@
 
 import random
 
-from twins.story import AT_VOLUME, OF_DATABASE, OF_WAL, Client, Incident, Setup, Story
+from twins.story import AT_VOLUME, OF_DATABASE, OF_WAL, SHORT_VOLUME, Client, Incident, Setup, Story
 
 # The kinds of incidents with their weights.
 KINDS = {
@@ -10,7 +10,6 @@ KINDS = {
     "evict": 1, "defragment": 1, "transfer": 1, "replace": 1,
 }
 AMOUNTS = {"slow": (0.02, 0.1, 0.6), "thin": (4, 12, 30), "shrink": (150, 200, 400)}
-SHORT_VOLUME = 640
 # The chance that a story ends with damage, and the amounts of each kind.
 DAMAGE_SHARE = 0.4
 DAMAGES = {
@@ -107,10 +106,10 @@ def draw_damage(chance: Chance, setup: Setup, incidents: list[Incident]) -> list
     ours = [each for each in setup.members if each not in setup.of_etcd]
     if not chance.happens(DAMAGE_SHARE) or any(each.kind == "replace" for each in incidents):
         return []
-    # A short volume keeps no spare, so without peers to heal from the damage stays (`no_spare_test.py`).
-    if setup.size < 3 and setup.volume_mebibytes == SHORT_VOLUME:
-        return []
     kind = chance.choice(OF_DATABASE + OF_WAL if setup.size >= 3 else OF_DATABASE)
+    # Neither etcd nor we can start without the only copy.
+    if setup.may_keep_damage:
+        kind = "flip_value"
     return [Incident(
         kind, (chance.choice(ours),), max(each.end for each in incidents) + chance.choice((1, 3)),
         seconds=0 if kind == "flip_value" else chance.choice((0, 1, 3)), amount=chance.choice(DAMAGES[kind]))]

@@ -19,6 +19,7 @@ USUAL_ERRORS = re.compile(
     "|RST_STREAM|EOF|^$")
 # etcd 3.5 panics in this function if an automatic compaction is due before its start has finished.
 ETCDS_OWN_PANIC = "v3compactor.(*Periodic).Run"
+DAMAGED = "mvcc: the value of a key in the request is damaged"
 WRITES = ("write", "heavy-write")
 
 
@@ -33,11 +34,13 @@ def faults(story: Story, outcome: Outcome) -> list[str]:
     found = [*deaths(story, outcome), *wrong_ends(outcome, answered)]
     for number, (client, records) in enumerate(zip(story.clients, outcome.records, strict=True), 1):
         found += [f"client {number}: never begins: {habit}" for habit in idle_habits(client, records)]
+        # etcd responds with the wrong value there, and its client counts that as a failure.
+        usual = [each for each in records if not (story.lasting_damage and DAMAGED in each.error)]
         # Each kind is told once, where it was seen last.
         found += [
             f"client {number}: {what}: at {each.ended - outcome.began:.1f} s: "
             f"{each.key or each.kind} {each.error or each.revision}"
-            for what, each in dict(wrong_responses(records, answered, story.ends_processes)).items()]
+            for what, each in dict(wrong_responses(usual, answered, story.ends_processes)).items()]
     return found
 
 

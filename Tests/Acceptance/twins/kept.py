@@ -139,6 +139,11 @@ STORIES = {
         [Client(("write", "read", "watch", "session"), members) for members in (FROM_FOLLOWER, (3,))],
         [Incident("flip_value", (3,), at=1, amount=7)],
         calm_seconds=4),
+    "a-flipped-bit-without-a-spare-costs-one-key": Story(
+        Setup(size=2, volume_mebibytes=640),
+        [Client(("write", "read", "watch"), (1,)), Client(("heavy-write",), (2,))],
+        [Incident("flip_value", (1,), at=18, amount=74)],
+        calm_seconds=5),
     "a-lost-wal-costs-no-more-than-a-replacement": Story(
         Setup(),
         [Client(("write", "read", "watch", "session"), members) for members in (FROM_FOLLOWER, (3,))],

@@ -71,9 +71,12 @@ def compactions(cluster: Cluster) -> list[tuple[float, int]]:
 
 
 def last_read(story: Story, member: Member, latest: float) -> LastRead:
+    """A value that nothing could repair is first written anew, as doctor advises."""
+    login = [LOGIN] * story.setup.has_users
     while True:
-        status, output, error = member.etcdctl(
-            *[LOGIN] * story.setup.has_users, "get", "", "--prefix", "--write-out=json", "--command-timeout=15s")
+        for number in story.lasting_damage:
+            member.etcdctl(*login, "put", f"old/{number}", "anew")
+        status, output, error = member.etcdctl(*login, "get", "", "--prefix", "--write-out=json", "--command-timeout=15s")
         if status == 0:
             response = json.loads(output)
             digest = hashlib.sha256(json.dumps(response.get("kvs")).encode()).hexdigest()

@@ -17,6 +17,8 @@ CALLS = ("write", "heavy-write", "read", "renew-once", "lock", "backup")
 AT_VOLUME = ("slow", "thin", "hang", "shrink", "evict")
 # The damage that a member repairs from its own files, and the damage that it has to heal from the others.
 OF_DATABASE, OF_WAL = ("flip_value", "lose_database"), ("flip_wal", "cut_wal", "lose_wal")
+# A volume of so many MiB may have no room for a spare.
+SHORT_VOLUME = 640
 
 
 class Printable:
@@ -50,6 +52,11 @@ class Setup(Printable):
     @property
     def members(self) -> tuple[int, ...]:
         return tuple(range(1, self.size + 1))
+
+    @property
+    def may_keep_damage(self) -> bool:
+        """Whether a member may have neither a spare nor peers to repair its database from."""
+        return self.size < 3 and self.volume_mebibytes <= SHORT_VOLUME
 
 
 @dataclasses.dataclass(frozen=True, repr=False)
@@ -104,6 +111,11 @@ class Story:
     @property
     def needs_devices(self) -> bool:
         return any(each.kind in AT_VOLUME for each in self.incidents)
+
+    @property
+    def lasting_damage(self) -> list[int]:
+        """The numbers of the old keys whose flipped bit may stay."""
+        return [int(each.amount) for each in self.incidents if each.kind == "flip_value" and self.setup.may_keep_damage]
 
     @property
     def ends_processes(self) -> bool:
