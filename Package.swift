@@ -272,54 +272,32 @@ subject(
             "EtcdClientTests", ["EtcdClient", "Doctor", "EtcdAPI", "HTTP", "Net", "TLS", logging, protobuf]),
     ])
 
+/// The modules of a member's state, and those of all of a member but its process.
+let state: [Target.Dependency] = [
+    "Raft", "Replication", "Journal", "Store", "MVCC", "Backend", "Pacing", "Transfer", "Telemetry", "Time",
+    "Wire", logging,
+]
+let member = state + ["Recovery", "RunningMember", "Supervision", "Services", "HTTP", "Net", "EtcdAPI"]
+
 subject(
     "Member",
     [
         module(
             "DaemonConfiguration",
             ["GoFlags", "Net", "Store", "Raft", "Telemetry", "Wire", "CPlatform", "CYAML", "Notation"]),
-        module(
-            "MemberCore",
-            [
-                "Pacing", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "Wire",
-                "Telemetry", "Time", logging,
-            ]),
-        module(
-            "Drivers",
-            [
-                "MemberCore", "Services", "Replication", "Raft", "Store", "MVCC", "Backend", "Net", "Pacing",
-                "Scheduling",
-            ]),
+        module("Recovery", state + ["Net"]),
+        module("RunningMember", state + ["Recovery", "Services", "Net", "Scheduling", "CPlatform"]),
+        module("Supervision", state + ["RunningMember", "Recovery", "Services", "EtcdAPI", protobuf]),
         module(
             "Server",
-            [
-                "Pacing", "MemberCore", "Archive", "FileOwner", "Scheduling", "Doctor", "EtcdClient", "Undo",
-                "Services", "Peers", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
-                "HTTP", "TLS", "Gateway", "Profiling", "Tracing", "DaemonConfiguration", "Console",
-                "Net", "EtcdAPI", "Wire", "Telemetry", "CPlatform", "COpenSSL", "GoFlags", "Notation",
-                "Drivers", logging, protobuf,
+            member + [
+                "Archive", "Scheduling", "Doctor", "EtcdClient", "Undo", "Peers", "TLS", "Gateway", "Console",
+                "Profiling", "Tracing", "DaemonConfiguration", "CPlatform", "GoFlags", protobuf,
             ]),
-        module(
-            "Simulation",
-            [
-                "Pacing", "MemberCore", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC",
-                "Backend", "EtcdAPI", "Wire", "Telemetry", "Archive", "Services", "HTTP", "Net", "Scheduling",
-                "Drivers", logging, heap,
-            ]),
+        module("Simulation", member + ["Archive", "Scheduling", heap]),
         tests("DaemonConfigurationTests", ["DaemonConfiguration", "GoFlags", "Net", "Telemetry", "Wire"]),
-        tests(
-            "MemberCoreTests",
-            [
-                "MemberCore", "Simulation", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
-                "Telemetry", "Transfer", "Pacing",
-            ]),
-        tests(
-            "ServerTests",
-            [
-                "Server", "Services", "HTTP", "Telemetry", "Journal", "Raft", "Replication", "Store", "MVCC",
-                "Backend", "EtcdAPI", "Net", "Simulation", "DaemonConfiguration", "MemberCore", "Drivers",
-                logging,
-            ]),
+        tests("MemberTests", member + ["Simulation"]),
+        tests("ServerTests", member + ["Server", "Simulation", "DaemonConfiguration"]),
         tests("SimulationTests", ["Simulation", "Raft", "Journal", "Store"], exclude: ["mutations.toml"]),
     ])
 
@@ -336,7 +314,7 @@ subject(
         module(
             "OfflineCommands",
             [
-                "MemberCore", "Transfer", "DaemonConfiguration", "Store", "MVCC", "Backend", "Raft",
+                "Recovery", "Transfer", "DaemonConfiguration", "Store", "MVCC", "Backend", "Raft",
                 "Archive", "Journal", "Net", "Telemetry", "Terminal", "Wire", arguments, logging,
             ]),
         module(

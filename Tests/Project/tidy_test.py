@@ -39,6 +39,8 @@ def breaches(path, text):
     ("Sources/Network/Net/A.swift", "let a = " + "1" * 103, "111 columns, at most 110"),
     ("Sources/Network/Net/A.swift", "// As docs/none.md has it.", "there is no such page: docs/none.md"),
     ("Sources/Network/Net/README.md", "See `none.md`.", "there is no such page: none.md"),
+    ("Sources/Member/RunningMember/A.swift", "let a = MonotonicTime.now()",
+     "the simulation cannot run a thread, a wait or the system's clock: use Surroundings"),
     ("docs/a.md", "[a](#two)", "the link's heading does not exist: #two"),
 ])
 def test_a_breach_is_found(path, line, reason):
@@ -46,6 +48,7 @@ def test_a_breach_is_found(path, line, reason):
 
 
 @pytest.mark.parametrize("path, text", [
+    ("Sources/Member/RunningMember/AThread.swift", "let a = MonotonicTime.now()\n"),
     ("Sources/Network/Net/A.swift", "import Glibc\nprivate import CPlatform\n"),
     ("Sources/Network/Net/A.swift", 'let a = "try! fatalError() usleep(1)"\n'),
     ("Sources/Network/Net/A.swift", "// usleep(1) would hold the loop\n"),

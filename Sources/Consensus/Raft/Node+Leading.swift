@@ -36,7 +36,6 @@ extension Node {
         }
         if clock.sinceHeartbeat >= settings.heartbeatTicks {
             clock.sinceHeartbeat = 0
-            reads.nextRoundMayStart()
             broadcastHeartbeats()
         }
     }

@@ -20,7 +20,7 @@ extension Node {
             beginRead(.local(token))
         } else if let leader {
             send(
-                .readIndex(context: ReadRounds.context(of: token)), to: leader, term: Term(0),
+                .readIndex(context: ReadRequests.context(of: token)), to: leader, term: Term(0),
                 revealing: .nothing)
         } else {
             reads.drop(.local(token))
@@ -38,13 +38,13 @@ extension Node {
     }
 
     mutating func takeRead(of message: Message, context: [UInt8]) {
-        let origin = ReadRounds.Origin.remote(
+        let origin = ReadRequests.Origin.remote(
             message.from, context: context, needsCommit: message.remarks.askerTerm == nil)
         let index = message.remarks.askerTerm.flatMap { readIndex(confirmedBy: Asker(message.from, in: $0)) }
         if let index { answerRead(origin, at: index) } else { beginRead(origin) }
     }
 
-    mutating func beginRead(_ origin: ReadRounds.Origin) {
+    mutating func beginRead(_ origin: ReadRequests.Origin) {
         invariant(role == .leader, "A read round was begun by a member that does not lead.")
         // 1. A leader is elected; the last one had committed and acknowledged a write.
         // 2. The new leader has the entry, but does not know yet that it is committed.
@@ -87,7 +87,7 @@ extension Node {
         for read in reads.confirm(through: round) { answerRead(read.origin, at: read.index) }
     }
 
-    private mutating func answerRead(_ origin: ReadRounds.Origin, at index: LogIndex) {
+    private mutating func answerRead(_ origin: ReadRequests.Origin, at index: LogIndex) {
         switch origin {
         case .local(let token): reads.answer(token, at: index)
         case .remote(_, _, needsCommit: true) where index > log.committed:

@@ -28,7 +28,7 @@ package struct Node: Sendable {
     var outbox = Outbox()
     var leading = LeaderState()
     var receipt = Receipt()
-    var reads: ReadRounds
+    var reads: ReadRequests
     var applying = Applying()
     /// Once this is set, all messages are ignored.
     var loss: LogLoss?
@@ -54,7 +54,7 @@ package struct Node: Sendable {
         term = origin.term
         vote = origin.vote
         saved = origin.saved
-        reads = ReadRounds(waitingMax: settings.limits.waitingReadsMax)
+        reads = ReadRequests(waitingMax: settings.limits.waitingReadsMax)
         let window = Inflights(
             countMax: settings.limits.inflightMessagesMax, bytesMax: settings.limits.inflightBytesMax)
         roster = Roster(origin.configuration, window: window, next: origin.log.last + 1)

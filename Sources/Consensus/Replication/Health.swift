@@ -7,6 +7,8 @@ package struct Health: Equatable, Sendable {
 
     /// A reason for which the member serves no data. Of several, the first counts.
     package enum Fault: Comparable, Sendable {
+        /// It gets back from the others what it has lost.
+        case healing
         /// It has bootstrapped a cluster at the address of another cluster's member.
         case mistakenBootstrap
         /// What it writes would not be found by its next start.

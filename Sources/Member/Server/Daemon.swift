@@ -5,12 +5,14 @@ import HTTP
 import Journal
 import Logging
 import MVCC
-import MemberCore
 import Net
 import Pacing
 import Peers
+import Recovery
+import RunningMember
 import Services
 import Store
+import Supervision
 import Synchronization
 import Telemetry
 import Wire
@@ -84,12 +86,12 @@ package enum Daemon {
             if member.ending.isRemoved { exit(member.ending.exitStatus) }
             signals.raiseAgain(number)
         } catch {
-            FatalError(log: daemonLog)("\(error)")
+            daemonLog.fatal("\(error)")
         }
     }
 
     private static func start(_ configuration: ServerConfiguration, _ log: DaemonLog, _ signals: Signals)
-        throws -> (Member, Healing)
+        throws -> (Member, HealingThread)
     {
         let logger = log.logger
         MemoryBudget.own = MemoryBudget(limit: ControlGroup.own.memoryBytes)
@@ -118,20 +120,22 @@ package enum Daemon {
         let booted = try booter.boot(
             listener: isAutomatic ? StartListener(sockets, configuration, security, log: log) : nil)
         signals.started()
-        let healing = try Healing(
+        let healing = try HealingThread(
             directory: directory, identity: booted.metadata, mayRestart: configuration.mayHeal,
-            fatal: FatalError(log: log))
+            fatal: log.fatal)
         try healing.watch(booted.environment)
         let budget = try connectionBudget()
         let member = try Member(
             configuration: configuration, directory: directory, booted: booted, pacer: pacer,
             loopCount: Processors.loopCount, log: log, registry: registry, metrics: metrics,
-            sockets: sockets, security: security, proof: booter.recovery.proof, rootPassword: rootPassword)
+            sockets: sockets, security: security, healing: healing, proof: booter.recovery.proof,
+            rootPassword: rootPassword)
         try member.startLoops(budget: budget)
         try member.directoryWatch.start(for: member)
-        try member.start(booted, budget: budget.forPeers, healing: healing) {
+        try member.start(booted, budget: budget.forPeers) {
             member.ending.serves()
-            member.progress.published()
+            member.links.endHealing()
+            member.links.switchboard.tellLoops(.serve)
             logger.info("ready to serve client requests")
             sockets.logServing(to: logger)
             let outcome = ServiceNotifier.ready(socket: environment("NOTIFY_SOCKET"))

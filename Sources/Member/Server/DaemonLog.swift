@@ -1,6 +1,6 @@
 import DaemonConfiguration
 import Logging
-import MemberCore
+import Recovery
 import Telemetry
 
 /// The log of one process: where its lines go, and the logger that writes them.
@@ -24,4 +24,6 @@ struct DaemonLog: Sendable {
 
     /// Waits until the lines so far are written, a second at most: before the process ends.
     func flush() { sink.flush() }
+
+    var fatal: FatalError { FatalError(logger, flush: flush) }
 }

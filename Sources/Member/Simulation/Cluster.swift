@@ -1,10 +1,10 @@
-import Drivers
 import HTTP
 import MVCC
-import MemberCore
 import Net
 import Raft
+import Recovery
 import Replication
+import RunningMember
 import Services
 import Store
 

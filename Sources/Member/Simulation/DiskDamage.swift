@@ -1,8 +1,8 @@
-import Drivers
 import Journal
-import MemberCore
 import Net
 import Raft
+import Recovery
+import RunningMember
 import Store
 
 /// Damages the stored files of members, several at once and in different parts.

@@ -1,6 +1,7 @@
-import MemberCore
 import Raft
+import Recovery
 import Replication
+import RunningMember
 import Store
 
 /// Operates the cluster during the run as people would: restarts members, adds learners and voters, promotes

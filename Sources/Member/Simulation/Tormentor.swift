@@ -1,7 +1,7 @@
 import Glibc
-import MemberCore
 import Raft
 import Replication
+import RunningMember
 
 /// Begins and ends faults, by chance from the seed.
 ///

@@ -103,7 +103,6 @@ extension GRPCStatus {
     static let applyTooSlow = etcd(
         .unavailable, "request timed out, waiting for the applied index took too long")
     static let notSupportedForLearner = etcd(.unavailable, "rpc not supported for learner")
-    static let healing = etcd(.unavailable, "member is healing from damage; ask another member")
     /// The only status after which etcd's Go client repeats a write (client/v3/retry.go).
     static let sentOn = GRPCStatus(.unavailable, "there is no connection available")
     static let serverStopped = etcd(.unavailable, "server stopped")
@@ -173,6 +172,7 @@ extension Health.Fault {
     /// What probes and clients are told.
     package var text: String {
         switch self {
+        case .healing: "member is healing from damage"
         case .mistakenBootstrap: "member has bootstrapped a new cluster at the address of another"
         case .lostDirectory: "member has lost its data directory"
         case .diverged: "member holds other data than the cluster"

@@ -124,7 +124,7 @@ extension LoopServices {
     @discardableResult package func endOfPass() -> Bool {
         if requests.scheduler.isLogPaused { requests.endPauseIfDue() }
         kv.resumeLoadedReads()
-        if !requests.walWaits.isEmpty { requests.reviewWALWaits(at: context.clock()) }
+        if !requests.walWaits.isEmpty { requests.reviewWALWaits() }
         responder.clients.endOfPass(clock: context.clock)
         if watches.watchers.haveWork || watches.watchers.hub.hasRecordsArrived {
             responder.refreshTerm()
@@ -160,7 +160,7 @@ extension LoopServices {
             watches.streams.values.map(\.call)
                 + concurrency.open.values.compactMap { ($0 as? ObserveStream)?.call }
         }
-        followRefusal()
+        followFault()
         followAvailability()
         maintenance.tickMoves()
         publishCountersIfDue()
@@ -189,8 +189,7 @@ extension LoopServices {
         case .authStatus(let call): auth.respondStatus(call)
         case .downgrade(let call, let request): maintenance.continueDowngrade(call, request)
         case .authenticate(let call, let login): auth.checkPassword(call, login)
-        // The span does not outlive `request`.
-        case .admission(let call, let method, let request): unsafe admit(call, method, request.span.bytes)
+        case .admission(let parked): resume(parked)
         case .timeToLive(let call, let lease, let keys): leases.tellTimeToLive(call, lease: lease, keys)
         case .renewals(let stream, let round): stream.confirmed(through: round)
         case .step(let step): step.readable()

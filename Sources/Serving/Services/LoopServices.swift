@@ -69,7 +69,8 @@ package final class LoopServices: GRPCApplication {
     private var unary: UnaryHandlers?
     private var publishDue: MonotonicTime
     private var isStopping = false
-    private(set) var refusal: GRPCStatus?
+    /// As of the last tick.
+    private var knownFault: Health.Fault?
     /// Nil while this member can serve.
     var detour: Detour?
 
@@ -92,6 +93,7 @@ package final class LoopServices: GRPCApplication {
         concurrency = ConcurrencyService(context, responder, requests, access, kv, watches, leases)
         health = HealthService(responder, context.engine)
         publishDue = requests.now + Self.publishInterval
+        knownFault = context.engine.status.health.fault
         unary = UnaryHandlers(services: self)
     }
 
@@ -106,8 +108,9 @@ package final class LoopServices: GRPCApplication {
 
     // Calls.
 
-    var isHealing: Bool { context.isHealing?() == true }
-    package var takesNewClients: Bool { !isHealing && refusal != GRPCStatus(.mistakenBootstrap) }
+    /// A fault is noticed at a tick, but its end at once.
+    var fault: Health.Fault? { knownFault == nil ? nil : context.engine.status.health.fault }
+    package var takesNewClients: Bool { fault != .healing && fault != .mistakenBootstrap }
 
     package func opened(_ call: GRPCCall) {
         guard let method = call.route.flatMap(Method.init(rawValue:)) else {
@@ -124,17 +127,7 @@ package final class LoopServices: GRPCApplication {
             return responder.finish(call, method, .invalidClientVersion)
         }
         if isStopping { return responder.finish(call, method, .serverStopped) }
-        if isHealing, !(call.isInner && method.mayBeSentOn) {
-            return responder.finish(call, method, call.movesOn ? .sentOn : .healing)
-        }
-        // Even its list of members would lead a client astray.
-        if let refusal, refusal == GRPCStatus(.mistakenBootstrap) {
-            return responder.finish(call, method, call.movesOn ? .sentOn : refusal)
-        }
-        // The operator needs these calls to save its data and to replace it.
-        if let refusal, method.service != .cluster, method.service != .maintenance, method != .authenticate {
-            return responder.finish(call, method, refusal)
-        }
+        if let refusal = refusal(of: call, method) { return responder.finish(call, method, refusal) }
         if !method.isForLearners, context.membership.localRole == .learner {
             return responder.finish(call, method, .notSupportedForLearner)
         }
@@ -146,6 +139,22 @@ package final class LoopServices: GRPCApplication {
         case .watch: call.handler = WatchStream(watches, call, requiresLeader: requiresLeader)
         case .leaseKeepAlive: call.handler = KeepAliveStream(leases, call, requiresLeader: requiresLeader)
         default: call.handler = unary?.awaiting[method.rawValue]
+        }
+    }
+
+    /// What a call is told while the member has a fault.
+    private func refusal(of call: GRPCCall, _ method: Method) -> GRPCStatus? {
+        guard let fault else { return nil }
+        switch fault {
+        // It waits in the detour.
+        case .healing where call.isInner && method.mayBeSentOn: return nil
+        // Even the list of members would lead a client astray.
+        case .healing, .mistakenBootstrap: return call.movesOn ? .sentOn : GRPCStatus(fault)
+        // The operator needs these calls to save the member's data and to replace it.
+        case .lostDirectory, .diverged:
+            let isOfOperator =
+                method.service == .cluster || method.service == .maintenance || method == .authenticate
+            return isOfOperator ? nil : GRPCStatus(fault)
         }
     }
 
@@ -205,19 +214,35 @@ package final class LoopServices: GRPCApplication {
     /// Takes a request whose bytes every member reads alike.
     func accept(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
         if detour != nil, holdsInDetour(call, method, bytes) { return }
-        if context.membership.expectsEtcd, requests.wouldScreenOut(call, method, bytes) {
-            requests.reads.gather(.admission(call, method, bytes.copied()))
-        } else if !context.auth.isEnabled {
-            dispatch(call, method, bytes)
-        } else if access.needsReadPoint(call, method) {
-            requests.reads.gather(.admission(call, method, bytes.copied()))
-        } else {
-            admit(call, method, bytes)
+        let mayBeBehind =
+            context.membership.expectsEtcd && requests.wouldScreenOut(call, method, bytes)
+            || context.auth.isEnabled && access.needsReadPoint(call, method)
+        guard mayBeBehind else { return admit(call, method, bytes) }
+        requests.reads.gather(.admission(ParkedCall(call, method, bytes, before: .admit)))
+    }
+
+    /// Goes on with a call whose wait is over.
+    func resume(_ parked: ParkedCall) {
+        // The span does not outlive `parked`.
+        let bytes = unsafe parked.request.span.bytes
+        let (call, method) = (parked.call, parked.method)
+        guard call.isOpen else { return }
+        if let refusal = refusal(of: call, method) { return refuse(parked, refusal) }
+        call.releaseRequest()
+        switch parked.next {
+        case .accept: accept(call, method, bytes)
+        case .admit: admit(call, method, bytes)
+        case .start: start(call, method, bytes)
         }
     }
 
+    func refuse(_ parked: ParkedCall, _ status: GRPCStatus) {
+        parked.call.releaseRequest()
+        responder.finish(parked.call, parked.method, status)
+    }
+
     /// Dispatches a call if its user may make it. This member has applied the entry of its token.
-    func admit(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
+    private func admit(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
         if context.auth.isEnabled, let refusal = access.refusal(of: call, method, bytes) {
             return responder.finish(call, method, refusal)
         }
@@ -234,10 +259,9 @@ package final class LoopServices: GRPCApplication {
         case .range, .rangeStream:
             let room = limits.readAnswerBytes
             if call.admitsAnswer(bytes: room) { return start(call, method, bytes) }
-            let request = bytes.copied()
-            requests.awaitRoom(for: call, method, bytes: room, holding: request.count) { [self] in
-                // The span does not outlive `request`.
-                unsafe start(call, method, request.span.bytes)
+            let parked = ParkedCall(call, method, bytes, before: .start)
+            requests.awaitRoom(for: call, method, bytes: room, holding: bytes.byteCount) {
+                self.resume(parked)
             }
         case .leaseTimeToLive, .leaseLeases, .userGet, .userList, .roleGet, .roleList, .clients, .prefixes:
             start(call, method, bytes, reserving: limits.readAnswerBytes, of: .answers)
@@ -253,13 +277,10 @@ package final class LoopServices: GRPCApplication {
         of resource: Resource
     ) {
         guard call.share.admits(room, of: resource) else {
-            let request = bytes.copied()
+            let parked = ParkedCall(call, method, bytes, before: .start)
             return requests.reserveAnswer(
-                for: call, method, bytes: room, of: resource, holding: request.count
-            ) {
-                // The span does not outlive `request`.
-                unsafe self.start(call, method, request.span.bytes)
-            }
+                for: call, method, bytes: room, of: resource, holding: bytes.byteCount
+            ) { self.resume(parked) }
         }
         call.reserveAnswer(bytes: room, of: resource)
         start(call, method, bytes)
@@ -341,9 +362,9 @@ package final class LoopServices: GRPCApplication {
     // Stopping.
 
     /// Ends the streams of a member that has stopped serving, so that their clients go to another one.
-    package func followRefusal() {
-        refusal = context.engine.status.health.fault.map(GRPCStatus.init)
-        guard let refusal else { return }
+    package func followFault() {
+        knownFault = context.engine.status.health.fault
+        guard let refusal = knownFault.map(GRPCStatus.init) else { return }
         watches.endAll(refusal)
         leases.endAll(refusal)
         health.endAll(refusal)

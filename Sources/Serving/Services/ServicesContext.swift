@@ -83,8 +83,6 @@ package struct ServicesContext: Sendable {
     package var trace: (@Sendable (EndedCallReport) -> Void)?
     /// --audit-log.
     package var audit: AuditTrail?
-    /// While it returns true, no call is served. Nil unless the member has started damaged.
-    package var isHealing: (@Sendable () -> Bool)?
     let sortRoom: SortRoom
 
     var compatibility: Compatibility { Compatibility(membership, programs: engine.peerPrograms) }

@@ -73,7 +73,7 @@ extension Disk {
     /// The threads for reading a file that somebody waits for: all of them, unless clients would notice.
     package var spareThreads: Int {
         guard let pacer else { return PacingLimits(processors: Int(platform_processor_count())).threadsMax }
-        return pacer.isBusy ? 1 : pacer.limits.threadsMax
+        return pacer.load >= .busy ? 1 : pacer.limits.threadsMax
     }
 
     package func writeUnit(of file: OpenFile) -> Int { Limits.blockSize }

@@ -60,7 +60,7 @@ final class SegmentPreparation: Sendable {
     /// before the cut. Large saves and a stream of saves get none, because the zeros would cost more than the
     /// commits of the file system that they avoid.
     func follow(saveOf size: Int) {
-        guard size <= 256 << 10, disk.pacer?.isStreaming != true else { return }
+        guard size <= 256 << 10, disk.pacer?.load != .heavy else { return }
         let sum = earned.load(ordering: .relaxed) + size * 3 / 2
         earned.store(sum % Limits.fillChunkSize, ordering: .relaxed)
         for _ in 0..<sum / Limits.fillChunkSize { chunks.signal() }

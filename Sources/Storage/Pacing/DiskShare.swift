@@ -41,9 +41,6 @@ struct DiskShare {
     /// The bytes a second of other work that the WAL may cause: zeros, snapshots and compaction.
     var causedRate: Double { 4 * walRate }
 
-    /// A WAL that is no longer written ends no window.
-    func walRate(at now: Duration) -> Double { now - window.began < Self.windowLength * 10 ? walRate : 0 }
-
     mutating func walSynced(bytes: Int, in time: Duration, at now: Duration) {
         unsynced = 0
         window.syncCount += 1

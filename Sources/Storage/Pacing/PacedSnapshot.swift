@@ -15,7 +15,10 @@ package struct PacedSnapshot: Sendable {
     package init(_ pacer: Pacer) {
         self.pacer = pacer
         work = PacedWork(pacer, reducing: .snapshot)
-        pacer.report(.snapshot) { $0 = Pacer.Backlog(size: $0.size(at: pacer.now), .growing) }
+        pacer.report(.snapshot) {
+            $0 = Pacer.Backlog(size: $0.size(at: pacer.now), .growing)
+            $0.isOptional = true
+        }
     }
 
     /// The pause after a step that has read so many bytes of the database.
@@ -26,16 +29,19 @@ package struct PacedSnapshot: Sendable {
         return work.pause(urgency, processorTime: processorTime)
     }
 
-    /// Gives the snapshot further threads, as a backlog would that does not slow writes yet.
+    /// Has to be called while a member waits for the snapshot, which cannot be left out then. It gets further
+    /// threads, and only from now on can its backlog slow the writes.
     package func hurry() {
         let least = Int(Double(pacer.limits.bound(of: .snapshot)) * 7 / 8 * PacingLimits.slowingShare)
-        pacer.report(.snapshot) { $0.size = max($0.size, least) }
+        pacer.report(.snapshot) { ($0.size, $0.isOptional) = (max($0.size, least), false) }
     }
 
     /// Has to be called when the snapshot is complete or has failed. Slower writes would not help one that
     /// fails, so it leaves no more backlog than a complete one.
     package func end() {
         let (applied, expiry) = (work.appliedMeanwhile, pacer.now + Self.gapMax)
-        pacer.report(.snapshot) { $0 = Pacer.Backlog(size: min($0.size, applied), .suspended, until: expiry) }
+        pacer.report(.snapshot) {
+            ($0.size, $0.course, $0.expiry) = (min($0.size, applied), .suspended, expiry)
+        }
     }
 }

@@ -31,18 +31,24 @@ package final class Pacer: Sendable {
         var course: Course
         /// The time from which the backlog no longer counts, unless it is reported again.
         var expiry: Duration?
+        /// Whether the work is given up before anybody has to wait for it.
+        var isOptional = false
 
         package init(size: Int = 0, _ course: Course = .reported, until expiry: Duration? = nil) {
             (self.size, self.course, self.expiry) = (size, course, expiry)
         }
 
         func size(at now: Duration) -> Int { expiry.map { now >= $0 } == true ? 0 : size }
+
+        /// What writes and entries may have to wait for.
+        fileprivate func pressure(at now: Duration) -> Int { isOptional ? 0 : size(at: now) }
     }
 
     private struct State {
         var backlogs = Work.allCases.map { _ in Backlog() }
         var appliedBytes = 0
         var disk: DiskShare
+        var meter: LoadMeter
         var gate = WriteGate()
     }
 
@@ -57,7 +63,7 @@ package final class Pacer: Sendable {
     package init(_ limits: PacingLimits = PacingLimits(), clock: @escaping @Sendable () -> Duration) {
         self.limits = limits
         self.clock = clock
-        state = Mutex(State(disk: DiskShare(limits)))
+        state = Mutex(State(disk: DiskShare(limits), meter: LoadMeter(limits, at: clock())))
     }
 
     package var now: Duration { clock() }
@@ -91,7 +97,7 @@ package final class Pacer: Sendable {
             Self.works.first { work in
                 let backlog = state.backlogs[work.rawValue]
                 return backlog.size > limits.bound(of: work) && backlog.course != .suspended
-                    && backlog.size(at: now) > 0
+                    && backlog.pressure(at: now) > 0
             }
         }
     }
@@ -101,7 +107,7 @@ package final class Pacer: Sendable {
 
     private func backlog(in state: State, at now: Duration) -> Double {
         Self.works.reduce(0) {
-            max($0, Double(state.backlogs[$1.rawValue].size(at: now)) / Double(limits.bound(of: $1)))
+            max($0, Double(state.backlogs[$1.rawValue].pressure(at: now)) / Double(limits.bound(of: $1)))
         }
     }
 
@@ -129,9 +135,12 @@ package final class Pacer: Sendable {
     /// The share of about the last minute in which writes have waited.
     package var slowedShare: Double { state.withLock { [now] in $0.gate.slowedShare(at: now) } }
 
-    /// Whether writes are throttled, or queue at the disk. Any further work would slow them down.
-    package var isStrained: Bool {
-        slowedShare >= 0.02 || state.withLock { $0.disk.syncTime } >= .milliseconds(20)
+    package var load: WriteLoad {
+        state.withLock { [now] state in
+            let isStrained =
+                state.gate.slowedShare(at: now) >= 0.02 || state.disk.syncTime >= .milliseconds(20)
+            return state.meter.measure(appliedBytes: state.appliedBytes, isStrained: isStrained, at: now)
+        }
     }
 
     /// Has to be called after each sync of the WAL, with the bytes and the time of its writes included.
@@ -148,14 +157,6 @@ package final class Pacer: Sendable {
     package func pauseForDisk(cost: Int = 0) -> Duration {
         state.withLock { [now] in $0.disk.pause(cost: cost, at: now) }
     }
-
-    private var walRate: Double { state.withLock { [now] in $0.disk.walRate(at: now) } }
-
-    /// Whether clients write so much that they would notice work which takes a whole core.
-    package var isBusy: Bool { walRate >= limits.busyRate }
-
-    /// Whether clients write so much that they would notice every further byte on its way to the disk.
-    package var isStreaming: Bool { walRate >= limits.streamingRate }
 
     /// The pause after a MiB of a removed file was freed. A disk that discards freed blocks does so at a
     /// later commit, when it is too late to slow down, so there are at most 100 steps a second. There are

@@ -77,10 +77,6 @@ package struct PacingLimits: Sendable {
     var requestCost: Int { unit / 32 }
     /// What may lie in the cache of the drive, for which the next sync of the WAL would wait.
     var unsyncedMax: Int { unit }
-    /// From this rate of the WAL on, its clients notice work that takes a whole core.
-    var busyRate: Double { Double(unit) }
-    /// From this rate of the WAL on, the bytes that a disk writes count for more than its requests.
-    var streamingRate: Double { Double(16 * unit) }
     /// Work that is so far behind may take a whole core. Below, its share is in proportion.
     var fullSpeedBacklog: Int { bound(of: .snapshot) * 3 / 16 }
     /// The scrubber takes up to 2 % of a core at this rate.

@@ -2,7 +2,7 @@ import Archive
 import ArgumentParser
 import Glibc
 import Journal
-import MemberCore
+import Recovery
 import Terminal
 import Transfer
 

@@ -1,8 +1,8 @@
 import ArgumentParser
 import Journal
 import Logging
-import MemberCore
 import Raft
+import Recovery
 import Store
 import Terminal
 import Wire

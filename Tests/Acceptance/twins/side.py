@@ -76,7 +76,8 @@ def last_read(story: Story, member: Member, latest: float) -> LastRead:
     while True:
         for number in story.lasting_damage:
             member.etcdctl(*login, "put", f"old/{number}", "anew")
-        status, output, error = member.etcdctl(*login, "get", "", "--prefix", "--write-out=json", "--command-timeout=15s")
+        status, output, error = member.etcdctl(
+            *login, "get", "", "--prefix", "--write-out=json", "--command-timeout=15s")
         if status == 0:
             response = json.loads(output)
             digest = hashlib.sha256(json.dumps(response.get("kvs")).encode()).hexdigest()

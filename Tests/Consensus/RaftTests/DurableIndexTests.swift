@@ -68,7 +68,7 @@ import Testing
         cluster.propose(2, "key")
         cluster.deliver()
         cluster.checker.readBegan(7)
-        cluster.hand(.readIndex(context: ReadRounds.context(of: 7)), from: 3, to: 1, term: 0)
+        cluster.hand(.readIndex(context: ReadRequests.context(of: 7)), from: 3, to: 1, term: 0)
         cluster.deliver()
         #expect(cluster.sites[2].readable.isEmpty)
         cluster.passes = { _ in true }

@@ -23,14 +23,14 @@ import Testing
         }
     }
 
-    @Test func `rounds overlap up to a bound, beyond which reads share one`() {
+    @Test func `rounds overlap, so that no read waits for an earlier one`() {
         var cluster = Cluster.led(voters: 3)
         for token in 0..<200 as Range<UInt64> { cluster.read(1, token: token) }
-        #expect(cluster.network.count == 2 * Int(ReadRounds.inFlightMax))
+        #expect(cluster.network.count == 2 * 200)
         cluster.trace = []
         cluster.deliver()
         #expect(cluster.sites[0].readable.map(\.token) == Array(0..<200))
-        #expect(cluster.trace?.count { $0.contains("heartbeat") } == 2 * Int(ReadRounds.inFlightMax + 1))
+        #expect(cluster.trace?.count { $0.contains("heartbeat") } == 2 * 200)
     }
 
     @Test(arguments: [(2, 0, false), (3, 0, false), (4, 0, true), (5, 0, true), (2, 1, true)])

@@ -4,6 +4,7 @@ import Net
 import TestSupport
 import Testing
 
+@testable import RunningMember
 @testable import Server
 @testable import Services
 

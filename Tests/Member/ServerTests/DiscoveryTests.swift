@@ -1,7 +1,7 @@
 import DaemonConfiguration
 import Logging
-import MemberCore
 import Net
+import Recovery
 import Testing
 
 @testable import Server

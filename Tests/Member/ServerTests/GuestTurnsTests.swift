@@ -1,4 +1,3 @@
-import MemberCore
 import Net
 import Raft
 import Replication
@@ -6,7 +5,7 @@ import Store
 import Testing
 
 @testable import Backend
-@testable import Drivers
+@testable import RunningMember
 @testable import MVCC
 @testable import Server
 

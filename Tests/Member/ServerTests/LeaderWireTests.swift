@@ -1,9 +1,9 @@
 import HTTP
-import MemberCore
 import Raft
 import Replication
 import Services
 import Store
+import Supervision
 import Testing
 
 @testable import Server

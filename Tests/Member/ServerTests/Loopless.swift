@@ -1,10 +1,10 @@
 import DaemonConfiguration
 import EtcdAPI
 import Glibc
-import MemberCore
 import Net
 import Pacing
 import Raft
+import Recovery
 import Replication
 import Services
 import Store
@@ -14,7 +14,7 @@ import TestSupport
 import Testing
 import Wire
 
-@testable import Drivers
+@testable import RunningMember
 @testable import MVCC
 @testable import Server
 

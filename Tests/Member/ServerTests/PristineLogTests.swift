@@ -2,8 +2,8 @@ import DaemonConfiguration
 import Glibc
 import Journal
 import Logging
-import MemberCore
 import Raft
+import Recovery
 import TestSupport
 import Testing
 

@@ -1,5 +1,5 @@
-import Drivers
 import Net
+import RunningMember
 import Scheduling
 import Services
 import Testing

@@ -179,7 +179,9 @@ import Testing
         let alarms = try call(.alarm, AlarmRequest())
         member.advance(.seconds(2))
         #expect(member.status(alarms) == nil)
-        if recovers { member.engine.state.withLock { $0.status.durable = LogIndex(.max) } }
+        member.engine.state.withLock {
+            if recovers { $0.status.durable = LogIndex(.max) } else { $0.status.health.hungDisk = .wal }
+        }
         member.advance(.seconds(1))
         #expect(member.status(alarms)?.code == (recovers ? 0 : 14))
     }

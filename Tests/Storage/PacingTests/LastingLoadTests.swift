@@ -23,7 +23,7 @@ import Testing
 
     /// Clients offer `offered` a second for four minutes. With a whole core, snapshots read `speed` a second.
     /// The first snapshot has `storeSize` to read, and each later one what was written during the last.
-    private func run(offered: Double, speed: Double, storeSize: Int = 1) -> Outcome {
+    private func run(offered: Double, speed: Double, storeSize: Int = 1, isAwaited: Bool = false) -> Outcome {
         var (outcome, snapshot) = (Outcome(), PacedSnapshot(pacer))
         let step = Duration.milliseconds(2)
         let (writeSize, readSize) = (Int(offered * 2097.152), Int(speed * 2097.152))
@@ -37,6 +37,7 @@ import Testing
                 (written, second) = (written + writeSize, second + writeSize)
             }
             if now >= readDue {
+                if isAwaited { snapshot.hurry() }
                 readDue = now + snapshot.pause(afterReading: readSize, .routine, processorTime: step)
                 (left, steps) = (left - readSize, steps + 1)
             }
@@ -70,15 +71,19 @@ import Testing
         #expect(outcome.slowedShare < 0.001)
     }
 
-    @Test func `faster writes are slowed evenly to what snapshots can do`() {
-        let outcome = run(offered: 300, speed: 80)
+    @Test func `no write is slowed for a snapshot that may be left out`() {
+        #expect(run(offered: 300, speed: 80).slowedShare == 0 && pacer.workAtBound == nil)
+    }
+
+    @Test func `faster writes are slowed evenly to what awaited snapshots can do`() {
+        let outcome = run(offered: 300, speed: 80, isAwaited: true)
         #expect(outcome.walMax < 400)
         #expect(outcome.rates.min >= 50 && outcome.rates.max <= 130)
         #expect(outcome.slowedShare > 0.5)
     }
 
     @Test func `during a whole snapshot the WAL grows by little more than half of the store`() {
-        #expect(run(offered: 300, speed: 200, storeSize: 3000).walPeak < 1500 + 300)
+        #expect(run(offered: 300, speed: 200, storeSize: 3000, isAwaited: true).walPeak < 1500 + 300)
     }
 
     /// Clients offer 60 a second for two minutes, beside a compaction that deletes `speed` a second.

@@ -76,14 +76,22 @@ import Testing
         #expect(pacer.pauseForDisk() == before)
     }
 
-    @Test(arguments: [15, 17]) func `writes are a stream from 16 MiB a second, until they end`(mebibytes: Int)
-    {
-        pacer.walSynced(bytes: 0, in: .milliseconds(1))
-        clock.now += .seconds(1)
-        pacer.walSynced(bytes: mebibytes << 20, in: .milliseconds(1))
-        #expect(pacer.isBusy && pacer.isStreaming == (mebibytes > 16))
-        clock.now += .seconds(1)
-        #expect(!pacer.isBusy && !pacer.isStreaming)
+    @Test(arguments: [
+        (0.9, 1, WriteLoad.light), (1.1, 1, .busy), (11, 1, .busy), (13, 1, .heavy), (3, 30, .busy),
+        (5, 30, .heavy),
+    ])
+    func `a load begins at its rate, and ends at half of it`(
+        mebibytes: Double, syncTime: Int, load: WriteLoad
+    ) {
+        func write(_ rate: Double) -> WriteLoad {
+            clock.now += .seconds(2)
+            pacer.walSynced(bytes: 0, in: .milliseconds(syncTime))
+            pacer.applied(bytes: Int(2 * rate * 1_048_576))
+            return pacer.load
+        }
+        #expect(write(mebibytes) == load)
+        #expect(write(mebibytes * 0.6) == load)
+        #expect(write(mebibytes * 0.03) == .light)
     }
 
     @Test(arguments: [

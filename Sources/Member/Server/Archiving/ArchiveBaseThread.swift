@@ -1,13 +1,13 @@
 import Archive
-import Drivers
 import Glibc
 import Journal
 import Logging
 import MVCC
-import MemberCore
 import Net
 import Pacing
 import Raft
+import Recovery
+import RunningMember
 import Synchronization
 import Transfer
 
@@ -78,7 +78,7 @@ struct ArchiveBaseThread {
             let view = if let kept { kept } else { try ArchiveBase(of: keyspace.environment, at: .now()) }
             guard view.index >= index else {
                 // A full mailbox causes a flush as well.
-                links.switchboard.flush.push(.forArchive)
+                links.switchboard.flush.push(.atOnce)
                 return
             }
             let file = try write(view, isUrgent: isUrgent)
@@ -93,9 +93,10 @@ struct ArchiveBaseThread {
 
     private mutating func write(_ view: ArchiveBase, isUrgent: Bool) throws(TransferError) -> FileHandle {
         var (work, timer) = (PacedWork(links.backlogs.pacer), StepTimer())
-        return try view.write(near: folder + "/tmp-archive", on: links.disk) { size throws(TransferError) in
+        return try view.write(near: folder + "/tmp-archive", on: links.volume.disk) {
+            size throws(TransferError) in
             // As much stays free as the file has taken, for the log and the database.
-            guard links.disk.freeBytes(at: folder) ?? .max >= size else {
+            guard links.volume.disk.freeBytes(at: folder) ?? .max >= size else {
                 throw .system(call: "write a base in", path: folder, errno: ENOSPC)
             }
             let urgency = links.backlogs.urgencyOfHolds

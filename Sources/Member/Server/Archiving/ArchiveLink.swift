@@ -4,10 +4,11 @@ import DaemonConfiguration
 import Journal
 import Logging
 import MVCC
-import MemberCore
 import Net
 import Pacing
 import Raft
+import Recovery
+import RunningMember
 import Store
 import Synchronization
 import Telemetry

@@ -1,8 +1,8 @@
 import Archive
 import Journal
 import Logging
-import MemberCore
 import Pacing
+import Recovery
 import Synchronization
 import Telemetry
 

@@ -2,9 +2,9 @@ import Backend
 import DaemonConfiguration
 import Journal
 import Logging
-import MemberCore
 import Net
 import Raft
+import Recovery
 import Store
 import Synchronization
 

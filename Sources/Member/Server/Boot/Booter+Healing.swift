@@ -1,9 +1,9 @@
 import DaemonConfiguration
 import Journal
 import Logging
-import MemberCore
 import Net
 import Raft
+import Recovery
 import Store
 
 /// Says whether a member that has lost a part of its state may go on, and under which ids.

@@ -3,8 +3,8 @@ import DaemonConfiguration
 import Journal
 import Logging
 import MVCC
-import MemberCore
 import Raft
+import Recovery
 import Store
 import TLS
 import Transfer

@@ -1,6 +1,6 @@
 import DaemonConfiguration
-import MemberCore
 import Raft
+import Recovery
 import Store
 import TLS
 

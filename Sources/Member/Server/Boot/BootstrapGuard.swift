@@ -1,7 +1,7 @@
 import Archive
 import DaemonConfiguration
 import Journal
-import MemberCore
+import Recovery
 
 /// Keeps members that have lost all data from bootstrapping an empty cluster beside the copy of their
 /// archive (--guard-archive-copy). It does not hold up a member that finds its cluster.

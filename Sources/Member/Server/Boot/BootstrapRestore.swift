@@ -2,9 +2,9 @@ import Archive
 import Backend
 import DaemonConfiguration
 import Logging
-import MemberCore
 import Net
 import Raft
+import Recovery
 import Transfer
 import Wire
 

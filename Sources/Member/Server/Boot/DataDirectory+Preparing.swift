@@ -1,6 +1,6 @@
 import Glibc
 import Journal
-import MemberCore
+import Recovery
 import Transfer
 
 /// What the daemon does with its data directory before the recovery reads it.

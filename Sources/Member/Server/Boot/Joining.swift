@@ -1,7 +1,7 @@
 import DaemonConfiguration
-import MemberCore
 import Peers
 import Raft
+import Recovery
 import Services
 import Store
 import TLS

@@ -1,7 +1,7 @@
 import DaemonConfiguration
 import Glibc
-import MemberCore
 import Raft
+import Recovery
 import Store
 import Wire
 

@@ -1,5 +1,5 @@
 import Glibc
-import MemberCore
+import Recovery
 
 /// --memory-mlock
 enum MemoryLock {

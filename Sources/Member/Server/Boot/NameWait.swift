@@ -1,6 +1,6 @@
 import Logging
-import MemberCore
 import Net
+import Recovery
 
 /// Repeats a step of a first start that has failed while a name was unknown. The name of a new pod or machine
 /// appears some seconds after its programs have started.

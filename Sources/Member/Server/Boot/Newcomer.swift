@@ -1,7 +1,7 @@
 import DaemonConfiguration
 import Logging
-import MemberCore
 import Raft
+import Recovery
 import Store
 
 extension Booter {

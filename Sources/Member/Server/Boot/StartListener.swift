@@ -1,9 +1,10 @@
 import DaemonConfiguration
 import HTTP
 import Logging
-import MemberCore
 import Net
+import Recovery
 import Synchronization
+import Telemetry
 
 /// Serves the peer and metrics ports during a start with --initial-cluster-state=auto, on a thread of its
 /// own. It tells the other members that this one waits, and a supervisor that the process is alive.
@@ -22,7 +23,7 @@ final class StartListener: WebApplication, Sendable {
         bell = try Doorbell()
         try threads.start("start-listener") { [self] in
             do { try serve(sockets, configuration, security, log.logger) } catch {
-                FatalError(log: log)("the peer port cannot be served: \(error)")
+                log.fatal("the peer port cannot be served: \(error)")
             }
         }
     }

@@ -1,6 +1,6 @@
 import DaemonConfiguration
 import Glibc
-import MemberCore
+import Recovery
 import Store
 import Telemetry
 import Wire

@@ -1,6 +1,6 @@
-import MemberCore
 import Peers
 import Raft
+import Recovery
 import Store
 
 /// What the answers of the other members mean for a start. `etcd --check` prints it. A takeover is refused

@@ -1,7 +1,7 @@
 import DaemonConfiguration
 import Glibc
 import Journal
-import MemberCore
+import Recovery
 
 // Whether the member may use its files: as which user it runs, in which sandbox, and on which file system.
 extension StartCheck {

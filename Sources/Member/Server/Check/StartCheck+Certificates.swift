@@ -1,6 +1,8 @@
 import DaemonConfiguration
+import Recovery
 import Store
 import TLS
+import Telemetry
 
 // The member's certificates against its own authorities and names. The other members are taken to have the
 // same settings.

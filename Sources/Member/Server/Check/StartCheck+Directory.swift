@@ -1,10 +1,10 @@
 import DaemonConfiguration
 import Glibc
 import Journal
-import MemberCore
 import Pacing
 import Peers
 import Raft
+import Recovery
 import Store
 import TLS
 import Transfer

@@ -1,8 +1,8 @@
 import DaemonConfiguration
 import HTTP
-import MemberCore
 import Peers
 import Raft
+import Recovery
 import Store
 import TLS
 import Transfer

@@ -1,6 +1,6 @@
 import DaemonConfiguration
-import MemberCore
 import Net
+import Recovery
 import Store
 import TLS
 

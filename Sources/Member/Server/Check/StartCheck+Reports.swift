@@ -1,7 +1,7 @@
 import DaemonConfiguration
 import Journal
-import MemberCore
 import Raft
+import Recovery
 import Store
 import TLS
 

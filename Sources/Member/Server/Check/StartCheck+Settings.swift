@@ -1,9 +1,10 @@
 import DaemonConfiguration
 import Glibc
 import Journal
-import MemberCore
 import Net
+import Recovery
 import Store
+import Supervision
 
 // The files, addresses and names that the flags refer to.
 extension StartCheck {

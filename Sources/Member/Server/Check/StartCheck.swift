@@ -1,9 +1,9 @@
 import DaemonConfiguration
 import Journal
 import Logging
-import MemberCore
 import Net
 import Raft
+import Recovery
 import Store
 import TLS
 

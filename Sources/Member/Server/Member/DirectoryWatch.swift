@@ -1,11 +1,13 @@
 import Glibc
 import Journal
 import Logging
-import MemberCore
 import Net
 import Raft
+import Recovery
 import Replication
+import RunningMember
 import Store
+import Telemetry
 
 /// Notices when the folders of a running member are deleted, moved or replaced. Its open files would go on
 /// taking writes that no later start finds.

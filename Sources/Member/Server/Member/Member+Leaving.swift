@@ -1,9 +1,10 @@
 import DaemonConfiguration
 import Journal
 import Logging
-import MemberCore
 import Net
 import Raft
+import Recovery
+import RunningMember
 import Store
 
 /// What the main thread does before and after `stop`.
@@ -46,7 +47,8 @@ extension Member {
             membership.members.filter { $0.id != identity.memberID }.flatMap(\.peerURLs),
             .removal(of: identity),
             security: security.calling?.identity, within: PeerReport.timeout + configuration.latencyAllowance)
-        let data = Provenance(membership, last: try? LogOutline(of: directory.wal).last)
+        let data = Provenance(
+            membership, history: membership.history, last: try? LogOutline(of: directory.wal).last)
         return Removal(of: data, PeerReports(responses, for: data))
     }
 }

@@ -22,7 +22,7 @@ struct MemberTelemetry: Sendable {
         metrics: ServerMetrics
     ) throws {
         logger = log.logger
-        fatal = FatalError(log: log)
+        fatal = log.fatal
         self.registry = registry
         self.metrics = metrics
         calls = CallMetrics(loops: loopCount)

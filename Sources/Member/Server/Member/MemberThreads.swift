@@ -1,4 +1,3 @@
-import MemberCore
 import Net
 import Synchronization
 

@@ -1,7 +1,6 @@
-import Drivers
 import Logging
-import MemberCore
 import Raft
+import RunningMember
 import Store
 
 /// Tells the metrics, the server's log and the archive what was applied.

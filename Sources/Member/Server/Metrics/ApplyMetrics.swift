@@ -1,8 +1,8 @@
-import Drivers
 import EtcdAPI
 import Logging
 import Net
 import Raft
+import RunningMember
 import Services
 import Store
 import Telemetry

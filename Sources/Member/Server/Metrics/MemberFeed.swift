@@ -1,14 +1,13 @@
 import Backend
 import DaemonConfiguration
-import Drivers
 import EtcdAPI
 import HTTP
 import Journal
 import MVCC
-import MemberCore
 import Pacing
 import Raft
 import Replication
+import RunningMember
 import Services
 import Store
 import Synchronization

@@ -2,14 +2,15 @@ import EtcdAPI
 import HTTP
 import Journal
 import MVCC
-import MemberCore
 import Net
 import Peers
 import Raft
+import Recovery
 import Replication
 import Scheduling
 import Services
 import Store
+import Supervision
 
 /// The pages of the peer port that make this member do something. `PeerPages` has those that only report
 /// local state. Belongs to the peers thread.

@@ -1,10 +1,9 @@
 import DaemonConfiguration
-import Drivers
-import MemberCore
 import Net
 import Peers
 import Raft
 import Replication
+import RunningMember
 import Services
 import Store
 

@@ -1,6 +1,6 @@
 import HTTP
-import MemberCore
 import Store
+import Supervision
 import Wire
 
 /// The answer of `/members/hashkv`.

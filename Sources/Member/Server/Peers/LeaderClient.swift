@@ -1,11 +1,10 @@
-import Drivers
 import HTTP
 import Logging
-import MemberCore
 import Net
 import Peers
 import Raft
 import Replication
+import RunningMember
 import Services
 import Store
 

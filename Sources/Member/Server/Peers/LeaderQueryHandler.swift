@@ -1,11 +1,10 @@
 import DaemonConfiguration
-import Drivers
 import EtcdAPI
 import HTTP
-import MemberCore
 import Net
 import Raft
 import Replication
+import RunningMember
 import Services
 import Store
 import SwiftProtobuf
@@ -237,19 +236,10 @@ final class LeaderQueryHandler {
 
     /// Proposes a checkpoint with a remaining TTL of 0.
     private func proposeReset(_ lease: Int64) {
-        propose(
-            .leaseCheckpoint,
-            LeaseCheckpointRequest.with { $0.checkpoints = [.with { $0.id = lease }] }.encoded)
-    }
-
-    /// Proposes a request without waiting for its answer.
-    func propose(_ kind: InternalRaftRequest.Kind, _ request: [UInt8]) {
-        let id = drawID()
-        let asker = store.auth.ownIdentity
-        var data: [UInt8] = []
-        // The span does not outlive `request`.
-        unsafe data.appendInternalRaftRequest(
-            kind, request.span.bytes, id: id, username: asker.user, authRevision: asker.revision)
+        let (id, request) = (
+            drawID(), LeaseCheckpointRequest.with { $0.checkpoints = [.with { $0.id = lease }] }
+        )
+        let data = store.auth.ownIdentity.entry(.leaseCheckpoint, request.encoded, id: id)
         _ = links.switchboard.replica.push(.proposals([ProposedEntry(tag: id, data: data)]))
     }
 

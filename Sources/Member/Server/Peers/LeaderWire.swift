@@ -1,8 +1,8 @@
 import EtcdAPI
 import FoundationEssentials
 import HTTP
-import MemberCore
 import Raft
+import Recovery
 import Replication
 import Services
 import Store

@@ -1,10 +1,10 @@
-import Drivers
 import HTTP
-import MemberCore
 import Net
 import Peers
 import Raft
+import Recovery
 import Replication
+import RunningMember
 import Services
 import Store
 

@@ -1,11 +1,12 @@
-import Drivers
-import MemberCore
 import Net
 import Pacing
 import Peers
 import Raft
+import Recovery
 import Replication
+import RunningMember
 import Store
+import Supervision
 import Synchronization
 
 /// Collects the messages of other members during a pass of the peers thread, and gives them to the replica as

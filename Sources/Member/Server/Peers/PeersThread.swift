@@ -1,15 +1,16 @@
 import DaemonConfiguration
-import Drivers
 import HTTP
 import Journal
 import Logging
-import MemberCore
 import Net
 import Pacing
 import Peers
 import Raft
+import Recovery
+import RunningMember
 import Services
 import Store
+import Supervision
 import Synchronization
 import Telemetry
 
@@ -26,7 +27,7 @@ final class PeersThread {
     private let queries: LeaderQueryHandler
     private let requests: LeaderClient
     private let pages: ActionPages
-    private let supervisor: SupervisorDriver
+    private let supervisor: DaemonSupervision
     private var earlyElection: EarlyElection
     /// The other members as they are known before the log names them: those of a new cluster, or of one that
     /// this member joins.
@@ -38,14 +39,13 @@ final class PeersThread {
 
     private static let tickInterval: Duration = .milliseconds(250)
 
-    /// `founders` are the other members that `Booter` has found. `snapshots` is the folder for received
-    /// snapshots.
+    /// `founders` are the other members that `Booter` has found.
     init(
         configuration: ServerConfiguration, telemetry: MemberTelemetry, security: MemberSecurity,
-        supervision: SupervisorDriver.Start, snapshots: String, store: MemberStore, links: MemberLinks,
-        ending: Ending,
+        supervision: DaemonSupervision.Start, links: MemberLinks, ending: Ending,
         sockets: [Sockets.Port], founders: [PeerAddress], forcedOut: Set<MemberID>, budget: ConnectionBudget
     ) throws {
+        let store = links.store
         self.store = store
         self.links = links
         self.ending = ending
@@ -65,9 +65,9 @@ final class PeersThread {
                 history: { links.status.toldHistory(of: store.membership) }),
             settings: PeerSettings(configuration),
             snapshots: SnapshotDirectory(
-                snapshots,
+                links.volume.directory.snapshots,
                 disk: MeasuringDisk(
-                    snapshots: telemetry.metrics.snapshots, areReceived: true, over: links.disk)),
+                    snapshots: telemetry.metrics.snapshots, areReceived: true, over: links.volume.disk)),
             loaded: links.loadedSnapshot, pages: pages, budget: budget,
             security: security.calling?.identity,
             metrics: telemetry.metrics.network,
@@ -76,9 +76,9 @@ final class PeersThread {
             membership: store.membership, links: links, requestTimeout: configuration.requestTimeout,
             logger: telemetry.logger, loop: loop, transport: transport, queries: queries)
         let port = PeerPort(loop: loop, transport: transport, queries: queries, pages: pages)
-        supervisor = SupervisorDriver(supervision, configuration, store, links, port, telemetry)
-        mail.supervisor = supervisor
-        pages.report = { [unowned supervisor] in supervisor.report(for: $0) }
+        supervisor = DaemonSupervision(supervision, configuration, links, port, telemetry)
+        mail.supervisor = supervisor.driver
+        pages.report = { [unowned supervisor] in supervisor.driver.report(for: $0) }
         queries.membership.transport = transport
         pages.vouchers = PromotionVouchers(
             membership: store.membership, client: transport.client, requests: requests)
@@ -149,16 +149,14 @@ final class PeersThread {
     }
 
     private func take(_ input: LoopInput) {
-        supervisor.requests.take(input)
+        supervisor.driver.take(input)
         switch input {
         case .applied(let batch):
             for reply in batch.replies { queries.replied(reply) }
             queries.readable(batch.readable)
         case .answered(.readsDropped(let tokens)): queries.giveUp(tokens)
         case .answered(.dropped(let tags, _)): queries.dropped(tags)
-        case .answered(.performed(let id, let result)):
-            pages.performed(id, result)
-            supervisor.performed(id, result)
+        case .answered(.performed(let id, let result)): pages.performed(id, result)
         case .answered(.worked(let id, _)): pages.jobs.finished(id)
         default: break
         }

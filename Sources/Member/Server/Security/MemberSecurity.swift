@@ -1,7 +1,7 @@
 import DaemonConfiguration
 import Logging
-import MemberCore
 import Net
+import Recovery
 import TLS
 
 /// The certificates of a member for each of their uses. They are read once, for all event loops and

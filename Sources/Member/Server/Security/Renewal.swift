@@ -1,6 +1,6 @@
 import Logging
-import MemberCore
 import Net
+import Recovery
 import Store
 import Synchronization
 import TLS

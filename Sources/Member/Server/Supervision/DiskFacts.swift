@@ -1,10 +1,11 @@
 import DaemonConfiguration
-import Drivers
 import Journal
 import Logging
-import MemberCore
 import Pacing
+import Recovery
+import RunningMember
 import Services
+import Supervision
 import Synchronization
 
 /// What the `Supervisor` needs to know of the disk: the list in --members-file, the free space, and the

@@ -1,8 +1,8 @@
 import HTTP
 import Journal
-import MemberCore
 import Peers
 import Raft
+import Recovery
 import Store
 import TLS
 import Wire
@@ -10,27 +10,7 @@ import Wire
 /// A report travels in the headers of the response to `GET /members` (docs/protocol/members.md). etcd sends
 /// the list alone.
 extension PeerReport {
-    /// The value of the header that asks for a report.
-    struct Question: Equatable {
-        private let text: String
-
-        static let plain = Question(text: "plain")
-        /// The response waits for a ReadIndex. A member without data asks this, and one that is to stop.
-        static let confirmation = Question(text: "confirm")
-
-        static func removal(of asker: LogMetadata) -> Question {
-            Question(text: "\(String(asker.clusterID, radix: 16))/\(asker.memberID.hex)")
-        }
-
-        static func of(_ request: WebRequest) -> Question? {
-            request.method == "GET" ? request.header(Name.report).map { Question(text: $0) } : nil
-        }
-
-        /// A connection is not kept, because it may lead to a process that no longer has the address.
-        var headers: [WebHeader] { [WebHeader(Name.report, text), WebHeader("Connection", "close")] }
-    }
-
-    private enum Name {
+    fileprivate enum Name {
         static let report = "X-Report", proof = "X-Charter", list = "X-Members-File", forced = "X-Forced-Out"
         static let ticket = "X-Ticket", member = "X-Name", origin = "X-Origin"
         static let claim = "X-Replaces", awaited = "X-Waiting-For", reached = "X-Reached"
@@ -176,6 +156,15 @@ extension PeerReport {
         )
         .mapValues { PeerReport($0) }
     }
+}
+
+extension PeerReport.Question {
+    static func of(_ request: WebRequest) -> Self? {
+        request.method == "GET" ? request.header(PeerReport.Name.report).map(Self.init) : nil
+    }
+
+    /// A connection is not kept, because it may lead to a process that no longer has the address.
+    var headers: [WebHeader] { [WebHeader(PeerReport.Name.report, text), WebHeader("Connection", "close")] }
 }
 
 extension PeerReports {

@@ -2,12 +2,13 @@ import DaemonConfiguration
 import HTTP
 import Logging
 import MVCC
-import MemberCore
 import Net
 import Peers
 import Raft
+import Recovery
 import Services
 import Store
+import Supervision
 import TLS
 import Wire
 

@@ -1,9 +1,11 @@
 import DaemonConfiguration
 import Journal
-import MemberCore
+import Recovery
+import Store
+import Supervision
 
 extension Supervisor.Settings {
-    init(_ configuration: ServerConfiguration, isHealing: Bool, hasKeptState: Bool) {
+    init(_ configuration: ServerConfiguration) {
         let (features, diagnostics) = (configuration.features, configuration.diagnostics)
         self.init(
             name: configuration.member.name, electionTimeout: configuration.consensus.electionTimeout,
@@ -26,8 +28,7 @@ extension Supervisor.Settings {
         if features.isEnabled(.compactHashCheck) {
             compactionComparisonInterval = diagnostics.compactHashCheckTime
         }
-        (self.isHealing, self.hasKeptState) = (isHealing, hasKeptState)
-        waitsForPromotion = isHealing && configuration.cluster.initialState == .auto
+        waitsForPromotion = configuration.cluster.initialState == .auto
     }
 }
 
@@ -54,5 +55,23 @@ extension MemberList {
         self.init(
             peers: file.members.map { NamedPeer(name: $0.name, urls: $0.peerURLs.map(\.description)) },
             checksum: String(checksum, radix: 16))
+    }
+}
+
+extension RootPassword {
+    /// Nil without --root-password-file.
+    init?(_ flags: ServerConfiguration.Security) throws(BootError) {
+        let path = flags.rootPasswordFile
+        if path.isEmpty { return nil }
+        let refusal = { (text: String) in BootError.configuration("--root-password-file \(path): \(text)") }
+        var content: String
+        do throws(StartInputs.FileError) { content = try StartInputs.systemFile(path) } catch {
+            throw refusal(text(of: error.number))
+        }
+        if content.last?.isNewline == true { content.removeLast() }
+        guard let password = RootPassword(content, cost: Int(flags.bcryptCost)) else {
+            throw refusal("a password must be 1 to \(Bcrypt.passwordSizeMax) bytes of text")
+        }
+        self = password
     }
 }

@@ -1,8 +1,10 @@
 import Logging
-import MemberCore
 import Net
 import Raft
+import Recovery
+import RunningMember
 import Store
+import Supervision
 import Telemetry
 
 /// Says when a text that describes a wait is told: when it has changed, at most once a second, and again
@@ -26,27 +28,28 @@ struct Reminder {
 /// Tells what a running member waits for: in the server's log, to systemd, and in the metrics, from which
 /// `etcdctl doctor` has it.
 struct WaitReporter {
-    private let logger: Logger
+    private let links: MemberLinks
     private let gauges: [Supervisor.Need: Labelled<Gauge>]
     private let silentPeers: Labelled<Gauge>
     private let waitingPeers: Labelled<Gauge>
-    private let healing: HealingProgress
+
     private let followsFile: Bool
     private var reminders: [Supervisor.Need: Reminder] = [:]
     private var told: [Supervisor.Need: String] = [:]
+    private var toldToReplace: [MemberID: ReplacementReason] = [:]
     private var toldAbsent: [MemberID: PeerReport] = [:]
 
-    init(_ telemetry: MemberTelemetry, _ healing: HealingProgress, followsFile: Bool) {
-        (logger, self.healing, self.followsFile) = (telemetry.logger, healing, followsFile)
+    init(_ links: MemberLinks, _ registry: MetricsRegistry, followsFile: Bool) {
+        (self.links, self.followsFile) = (links, followsFile)
         gauges = [
-            .oneCluster: telemetry.registry.gauges(
+            .oneCluster: registry.gauges(
                 "etcd_server_foreign_peers", "1 while peers of this member serve another cluster.", "peers"),
-            .members: telemetry.registry.gauges(
+            .members: registry.gauges(
                 "etcd_server_member_change_waiting", "1 while this leader cannot change the members.", "for"),
         ]
-        silentPeers = telemetry.registry.gauges(
+        silentPeers = registry.gauges(
             "etcd_server_silent_peers", "1 for a member whose peer URL does not respond.", "member", "reason")
-        waitingPeers = telemetry.registry.gauges(
+        waitingPeers = registry.gauges(
             "etcd_server_waiting_peers", "1 for a member whose process waits without its data.", "member",
             "reason")
     }
@@ -56,9 +59,20 @@ struct WaitReporter {
         _ = ServiceNotifier.status(line, socket: Daemon.environment("NOTIFY_SOCKET"))
     }
 
-    mutating func report(_ waits: [Supervisor.Need: String], advice: [Supervisor.Need: Advice]) {
+    mutating func report(_ supervisor: Supervisor) {
+        report(supervisor.waits, advice: supervisor.advice)
+        report(absent: supervisor.absentPeers)
+        guard exchange(&toldToReplace, with: supervisor.toReplace) != supervisor.toReplace else { return }
+        let metric = links.metrics.member.toReplace
+        metric.removeAll()
+        for (id, reason) in toldToReplace { metric.with(id.hex, reason.rawValue).set(1) }
+    }
+
+    private mutating func report(_ waits: [Supervisor.Need: String], advice: [Supervisor.Need: Advice]) {
         for (need, text) in waits {
-            let ends = need == .healing ? healing.knownEnds : ""
+            let ends = (need == .healing ? links.logEnds : []).map {
+                "\($0.name) at term \($0.last.term.rawValue), index \($0.last.index.rawValue)"
+            }.joined(separator: "; ")
             guard reminders[need, default: Reminder()].isDue(text + ends) else { continue }
             var fields: Logger.Metadata = ["waiting-for": "\(text)"]
             if need == .oneCluster { fields["see"] = "docs/operating/troubleshooting.md" }
@@ -66,7 +80,8 @@ struct WaitReporter {
             if let advice = ends.isEmpty ? advice[need] : .regainMajority {
                 fields["advice"] = "\(advice.text)"
             }
-            logger.log(level: need == .members ? .info : .warning, "\(headline(need))", metadata: fields)
+            links.logger.log(
+                level: need == .members ? .info : .warning, "\(headline(need))", metadata: fields)
         }
         if waits == told { return }
         told = waits
@@ -80,7 +95,7 @@ struct WaitReporter {
         Self.tellSystemd(lines.joined(separator: ". "))
     }
 
-    mutating func report(absent: [MemberID: PeerReport]) {
+    private mutating func report(absent: [MemberID: PeerReport]) {
         if absent == toldAbsent { return }
         toldAbsent = absent
         silentPeers.removeAll()

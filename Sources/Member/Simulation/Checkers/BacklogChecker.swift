@@ -2,14 +2,15 @@ import Archive
 import Backend
 import Journal
 import MVCC
-import MemberCore
 import Pacing
 import Raft
+import Recovery
 import Replication
+import RunningMember
 import Scheduling
 
 /// Checks that database, WAL and memory keep their bounds under a `LastingLoad`, and that writes wait only
-/// when something other than the archive is behind.
+/// when something other than the archive or a snapshot is behind.
 ///
 /// It measures the members themselves, and takes no number from the pacer. Its bounds are those of
 /// docs/operating/sizing.md, in the units of the run.
@@ -25,9 +26,9 @@ struct BacklogChecker {
     private var archivePeak = 0
     /// The revision at each `look`.
     private var revisions: [Int64] = []
-    /// When each member last kept segments for another, and when it last wrote a snapshot.
+    /// When each member last kept segments for another.
     private var lastClaim: [Int: Moment] = [:]
-    private var lastDraft: [Int: Moment] = [:]
+
     /// When any member was last behind with its work. The pace stays limited for two election timeouts.
     private var lastBacklog = Moment.start
 
@@ -62,11 +63,12 @@ struct BacklogChecker {
     }
 
     /// At the end of the load the clients must be as fast as without the victim, if the others are a quorum
-    /// or if only archives lag. Leaders must not have changed more often than that takes.
+    /// or if only archives or snapshots lag. Leaders must not have changed more often than that takes.
     func checkProgress() {
         let lately = (revisions.last ?? 0) - (revisions.suffix(50).first ?? 0)
-        let isSlowed = scenario.victims == .all && !scenario.hasArchive || scenario.bottleneck == .thinDisk
-        // The slow compressor reads 11 values in that time. Writes get half of that, in uneven steps.
+        let isSlowed =
+            scenario.victims == .all && scenario.bottleneck == .disk || scenario.bottleneck == .thinDisk
+
         cluster.referee.expect(
             lately >= (isSlowed ? 2 : 400), "only \(lately) writes are made in five seconds")
         cluster.referee.expect(cluster.referee.elections <= 4, "the leadership goes back and forth")
@@ -88,15 +90,15 @@ struct BacklogChecker {
     private mutating func checkPauses(of member: Member, _ running: Running) {
         let keyspace = running.keyspace
         let waiting = keyspace.unflushedBytes
-        if running.isDrafting { lastDraft[member.place] = cluster.now }
+
         let isBehind =
             waiting >= 16 * LastingScenario.unit || keyspace.deletedRevision < keyspace.compactedRevision
-            || cluster.now - (lastDraft[member.place] ?? .start) < 2_200_000
+
         if isBehind || running.published + 16 < running.replica.status.committed { lastBacklog = cluster.now }
         let isSlowed = running.loop.scheduler.isLogPaused
         if isSlowed { cluster.count(.writesAreSlowed) }
         cluster.referee.expect(
-            (isBehind || running.backlogs.awaited == nil)
+            (isBehind || running.links.backlogs.awaited == nil)
                 && (!isSlowed || cluster.now - lastBacklog < 3_500_000),
             "member \(member.place) holds writes back while nothing is behind")
     }

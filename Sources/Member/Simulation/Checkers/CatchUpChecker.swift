@@ -1,4 +1,3 @@
-import MemberCore
 import Raft
 import Replication
 

@@ -1,7 +1,7 @@
 import Journal
 import MVCC
-import MemberCore
 import Raft
+import Recovery
 import Wire
 
 /// Follows answered writes through a `DamageDrill`.

@@ -1,5 +1,5 @@
-import MemberCore
 import Raft
+import RunningMember
 
 /// Writes and reads at one member without a pause, and checks how soon both succeed. A sick member may send
 /// them on to the majority instead.

@@ -1,5 +1,5 @@
-import MemberCore
 import Replication
+import RunningMember
 
 /// Checks what a voter with a thin disk costs under a flood. A follower costs nothing, and is left behind. A
 /// leader costs the heavy writers at most half of their rate, and hands over if that is not enough.

@@ -182,12 +182,12 @@ extension MemberID {
 
 /// Finds the id of a request in the data of an entry.
 enum RequestID {
-    /// InternalRaftRequest {100 header {1 id}}; raftpb.ConfChange {1 id}.
+    /// InternalRaftRequest {100 header {1 id}}; raftpb.ConfChange {1 id}; the Request {1 id} of etcd 3.4.
     static func of(_ entry: Entry) -> UInt64? {
         var reader = MessageReader(entry.data[...])
         while let (field, value) = reader.next() {
             switch (field, value) {
-            case (1, .number(let id)) where entry.kind != .normal: return id
+            case (1, .number(let id)): return id
             case (100, .bytes(let header)) where entry.kind == .normal:
                 var inner = MessageReader(header)
                 while let (field, value) = inner.next() {

@@ -8,11 +8,7 @@ extension Operation {
     /// The data of the entry that a member proposes without a client.
     func entry(id: UInt64) -> [UInt8] {
         guard let entryKind else { fatalError("\(self) does not become a normal entry of the log.") }
-        let request = request
-        var data: [UInt8] = []
-        // The span does not outlive `request`.
-        unsafe data.appendInternalRaftRequest(entryKind, request.span.bytes, id: id)
-        return data
+        return AuthIdentity().entry(entryKind, request, id: id)
     }
 
     /// Nil unless it goes through the log as a normal entry.

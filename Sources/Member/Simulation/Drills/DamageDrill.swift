@@ -1,8 +1,8 @@
 import Backend
 import Journal
 import MVCC
-import MemberCore
 import Raft
+import Recovery
 import Replication
 import Store
 

@@ -1,7 +1,8 @@
 import Journal
-import MemberCore
 import Raft
+import Recovery
 import Store
+import Supervision
 
 /// Plays an operator who does what the members advise. Given a choice, it keeps the newest cluster that has a
 /// leader.
@@ -50,7 +51,7 @@ extension Drill {
     func advice(of member: Member) -> [Advice] {
         if let waiting = member.waiting { return [waiting.start.advice].compactMap(\.self) }
         // The operator knows by itself of a machine that it has emptied, and of two clusters that both serve.
-        guard let supervisor = member.running?.supervision.supervisor else {
+        guard let supervisor = member.running?.supervisor else {
             return member.isHeld ? [.addAnew] : [member.lastAdvice].compactMap(\.self)
         }
         if isOutsider(member), leaders.contains(where: member.follows) { return [.keepOneCluster] }
@@ -95,7 +96,9 @@ extension Member {
     func leave(_ running: Running) {
         cluster.operating.retire(self)
         let membership = running.membership
-        let data = Provenance(membership, last: try? LogOutline(of: directory.wal, disk: disk).last)
+        let data = Provenance(
+            membership, history: membership.history, last: try? LogOutline(of: directory.wal, disk: disk).last
+        )
         let reports = PeerReports(probeOnce(membership.members.flatMap(\.peerURLs), as: id), for: data)
         lastAdvice = (membership.isRemoved(id) ? .covered : Removal(of: data, reports)).advice
     }

@@ -1,8 +1,9 @@
 import MVCC
-import MemberCore
 import Raft
+import Recovery
 import Replication
 import Store
+import Supervision
 
 /// Lets time pass after a step, and judges what the members have done by themselves.
 extension Drill {
@@ -48,7 +49,7 @@ extension Drill {
         func isExplained() -> Bool {
             if let waiting = member.waiting { return waiting.start.report?.awaited != nil }
             guard let running = member.running else { return !advice(of: member).isEmpty }
-            return leaders.contains(where: member.follows) || !running.supervision.supervisor.waits.isEmpty
+            return leaders.contains(where: member.follows) || !running.supervisor.waits.isEmpty
         }
         referee.expect(
             wait(seconds: 15, until: isExplained),

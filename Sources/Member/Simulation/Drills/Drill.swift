@@ -1,10 +1,12 @@
 import Journal
-import MemberCore
 import Net
 import Raft
+import Recovery
 import Replication
+import RunningMember
 import Services
 import Store
+import Supervision
 import Transfer
 
 /// Takes the steps of a `DrillPlan`, with writes between them. At the end it starts every machine, restarts
@@ -261,7 +263,9 @@ extension Member {
 
     /// Whether the change passes --strict-reconfig-check at this leader, once its connections are old enough.
     func allows(_ change: MembershipChange, _ running: Running) -> Bool {
-        let active = state(running).connected.map { ($0, MonotonicTime(nanoseconds: 0)) }
+        var state = MemberState(running.store, running.status)
+        running.supervision.complete(&state)
+        let active = state.connected.map { ($0, MonotonicTime(nanoseconds: 0)) }
         let check = MembershipGuard(
             members: running.membership.members, local: id,
             rules: MembershipRules(isStrict: true, learnersMax: .max),

@@ -1,7 +1,7 @@
 import Archive
 import Journal
-import MemberCore
 import Raft
+import Recovery
 import Replication
 import Store
 import Transfer

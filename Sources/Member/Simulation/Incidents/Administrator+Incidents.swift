@@ -1,5 +1,4 @@
 import Journal
-import MemberCore
 import Raft
 
 /// The steps of each incident.

@@ -1,9 +1,10 @@
 import Archive
 import Backend
 import MVCC
-import MemberCore
 import Raft
+import Recovery
 import Store
+import Supervision
 
 /// The incidents in which an operator's mistake leaves it to the members to tell who they are, and whose data
 /// counts.
@@ -84,7 +85,7 @@ extension Administrator {
         }
         restore(except: leftOut)
         wait {
-            leftOut.running?.supervision.supervisor.waits[.oneCluster] != nil
+            leftOut.running?.supervisor.waits[.oneCluster] != nil
         } otherwise: { [self] in
             referee.fail("member \(leftOut.place) does not say that its peers were restored")
         }
@@ -109,7 +110,7 @@ extension Administrator {
             start(members)
             wait { [self] in
                 referee.expect(leader == nil, "members of different backups elect a leader")
-                return members.allSatisfy { $0.running?.supervision.supervisor.waits[.oneCluster] != nil }
+                return members.allSatisfy { $0.running?.supervisor.waits[.oneCluster] != nil }
             } otherwise: { [self] in
                 referee.fail("members of different backups do not say so")
             }

@@ -1,6 +1,6 @@
-import MemberCore
 import Raft
 import Replication
+import RunningMember
 
 /// Plays a `LivenessScenario` between the faults and the calm: makes its opening, chooses the majority, and
 /// leaves the other members to their fate.

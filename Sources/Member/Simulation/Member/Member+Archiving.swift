@@ -1,9 +1,9 @@
 import Archive
 import Journal
 import MVCC
-import MemberCore
 import Pacing
 import Raft
+import Recovery
 import Store
 import Transfer
 

@@ -1,18 +1,21 @@
 import Backend
-import Drivers
 import Invariants
 import Journal
 import Logging
-import MemberCore
 import Net
 import Raft
+import Recovery
 import Replication
+import RunningMember
+import Services
 import Store
+import Telemetry
 
 /// Starts a member by the daemon's recovery of a data directory.
 extension Member {
     /// The checkers judge what a member does, not what it says.
     static let logger = Logger(label: "member") { _ in SwiftLogNoOpLogHandler() }
+    static let metrics = ServerMetrics(MetricsRegistry(), methods: [], extensive: false)
 
     /// Starts the member. Returns false when that has to be tried again, mostly because its disk failed.
     func start() -> Bool {
@@ -108,10 +111,16 @@ extension Member {
         let replica = Replica.Settings(
             node: node, snapshotCount: chance.pick(scenario.snapshotCounts), lastSnapshot: lastSnapshot,
             limits: scenario.replica, requestID: RequestIDs.id(in:))
-        return MemberSettings(
+        var settings = MemberSettings(
             replica: replica, heartbeatInterval: .microseconds(scenario.tick),
             electionTimeout: .microseconds(scenario.electionTimeout),
             leaderPriority: scenario.priority(of: place))
+        settings.requestTimeout = min(
+            cluster.serving.limits.requestTimeout, .microseconds(scenario.callTimeout / 6))
+        (settings.flushing, settings.compactionPause) = (
+            scenario.flushPolicy, .microseconds(scenario.flushInterval / 2)
+        )
+        return settings
     }
 
     /// The program may be swapped at every start. The members that run learn of each other at once.
@@ -132,6 +141,7 @@ extension Member {
         compare(running)
         if let verdict = StartChecker.verdict(on: self, running) { cluster.referee.fail(verdict) }
         chooseProgram(running)
+        watchVolume(running)
         planFlush(running)
         plan(.tick(boot), in: chance.between(0, tickInterval))
         running.workers.replica.work { $0.begin() }

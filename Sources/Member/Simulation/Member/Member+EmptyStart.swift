@@ -1,8 +1,10 @@
 import Journal
-import MemberCore
+import Net
 import Raft
+import Recovery
 import Replication
 import Store
+import Supervision
 
 /// Drives the daemon's `EmptyStart` for a member that is started with --initial-cluster-state=auto.
 extension Member {
@@ -30,9 +32,7 @@ extension Member {
         let unasked = current.start.urls(as: own, in: list).filter { current.responses[$0] == nil }
         if let url = unasked.randomElement(using: &chance) {
             current.responses[url] = probe(url)
-            if let peer = cluster.process(at: url), let running = peer.running {
-                peer.supervise(.asked, running)
-            }
+            cluster.process(at: url)?.running?.supervision.driver.handle(.asked)
         } else {
             let decision = current.start.decide(
                 exchange(&current.responses, with: [:]), as: own, in: list, origin: Self.origin,

@@ -1,7 +1,7 @@
 import Backend
 import Journal
-import MemberCore
 import Raft
+import Recovery
 import Store
 
 /// What the `Administrator` does with the files of a member. Except for copying, the member must be down.

@@ -1,24 +1,14 @@
-import Drivers
 import MVCC
-import MemberCore
 import Net
 import Pacing
 import Raft
+import RunningMember
 
-/// Drives the flush worker. A transaction is made at once, and the worker then rests for the time it takes.
+/// Plays the flush thread. A transaction is made at once, and the thread then rests for the time it takes.
 extension Member {
-    func wakeFlush(_ running: Running) {
-        var inputs: [FlushInput] = []
-        running.switchboard.flush.drain(into: &inputs)
-        // Only the snapshot worker sends any here.
-        running.waitingSnapshots += inputs.count
-        if !inputs.isEmpty { running.flushWorker.wantFlush() }
-        planFlush(running)
-    }
-
-    /// Wakes the worker, which looks when its next step is due.
+    /// Plans the next turn, for the mail or for what is due.
     func planFlush(_ running: Running) {
-        guard let due = running.flushWorker.due() else { return }
+        guard let due = running.switchboard.flush.isEmpty ? running.flush.due() : .zero else { return }
         let moment = max(Moment(due.delay), running.flushEnds, cluster.now) + 1
         guard moment < running.nextFlush ?? Moment(.max) else { return }
         running.nextFlush = moment
@@ -27,38 +17,31 @@ extension Member {
 
     /// Puts everything that was applied into the database now, if the WAL has it.
     func flush(_ running: Running) {
-        running.flushWorker.wantFlush()
+        running.switchboard.deliver(.atOnce, to: running.switchboard.flush)
         stepFlush(running)
     }
 
     func stepFlush(_ running: Running) {
         running.nextFlush = nil
-        do {
-            if running.loop.records.drawsDefragmentation() {
-                cluster.count(.databaseIsDefragmented)
-                try running.flushWorker.defragment()
-            }
-            if case .flushed(let report) = try running.flushWorker.step() {
-                let time = UInt64(cluster.lasting?.flushTime(of: report.bytes, at: self) ?? report.bytes / 2)
-                running.flushEnds = max(running.flushEnds, cluster.now) + time + cluster.scenario.syncTime
-                checkCompaction(after: report, running)
-                cluster.referee.expect(
-                    report.position ?? 0 <= running.synced?.rawValue ?? .max,
-                    "the database of member \(place) is ahead of its WAL")
-                if !running.flushWorker.owesFlush {
-                    for _ in 0..<exchange(&running.waitingSnapshots, with: 0) { tell(.flushed, running) }
-                }
-            }
-            planFlush(running)
-        } catch {
-            cluster.referee.fail("member \(place) cannot flush: \(error)")
+        if running.loop.records.drawsDefragmentation() {
+            cluster.count(.databaseIsDefragmented)
+            running.switchboard.deliver(.defragment(id: 0), to: running.switchboard.flush)
         }
+        if let report = running.flush.turn() {
+            let time = UInt64(cluster.lasting?.flushTime(of: report.bytes, at: self) ?? report.bytes / 2)
+            running.flushEnds = max(running.flushEnds, cluster.now) + time + cluster.scenario.syncTime
+            checkCompaction(after: report, running)
+            cluster.referee.expect(
+                report.position ?? 0 <= running.synced?.rawValue ?? .max,
+                "the database of member \(place) is ahead of its WAL")
+        }
+        planFlush(running)
     }
 
     /// Checks that history does not pile up: a compaction goes on unless a reader or a snapshot needs its
     /// records. The flush that accepts it deletes nothing yet.
     private func checkCompaction(after report: FlushReport, _ running: Running) {
-        let isHeldBack = running.image != nil || running.keyspace.isCompactionHeldBack
+        let isHeldBack = running.holdsImage || running.keyspace.isCompactionHeldBack
         let isIdle = report.hasMore && !isHeldBack && report.deleted == 0 && report.endedCompaction == nil
         running.idleFlushCount = isIdle ? running.idleFlushCount + 1 : 0
         cluster.referee.expect(running.idleFlushCount < 5, "a compaction of member \(place) stands still")

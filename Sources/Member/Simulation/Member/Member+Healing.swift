@@ -1,9 +1,10 @@
 import Backend
 import Journal
 import MVCC
-import MemberCore
 import Raft
+import Recovery
 import Replication
+import RunningMember
 import Store
 
 /// Does for a damaged member what the daemon does around the recovery and the workers.
@@ -13,9 +14,7 @@ extension Member {
     /// How far its directory is, as `etcdutl` tells an operator.
     var holding: Holding? { try? recovery.survey().holding }
 
-    private var healingMark: PromiseFile { PromiseFile(.healing, in: directory, on: disk) }
-
-    var hasKeptState: Bool { (try? healingMark.read())?.hasDiscarded == false }
+    var hasKeptState: Bool { directory.hasKeptState(on: disk) }
 
     /// An index that the database has; 0 while the member is down.
     var flushedIndex: LogIndex {
@@ -93,11 +92,11 @@ extension Member {
         disk = disk.afterExit()
     }
 
-    /// If the mark stays, the next start heals again.
     func endHealing(_ running: Running) {
-        try? healingMark.remove()
+        running.links.endHealing()
+        // The operator deletes the note of a loss, which `reportRaisedRevision` would take for its own.
+        if (try? disk.remove(directory.lostWrites)) != nil { try? disk.syncDirectory(directory.member) }
         cluster.note("member \(place) has healed")
         isHealing = false
-        tell(.snapshotDemanded, in: running)
     }
 }

@@ -1,7 +1,6 @@
-import Drivers
-import MemberCore
 import Raft
 import Replication
+import RunningMember
 import Store
 
 /// Shows the checkers what the drivers have done.

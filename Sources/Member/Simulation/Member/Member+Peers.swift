@@ -1,17 +1,17 @@
-import Drivers
-import MemberCore
 import Net
 import Raft
 import Replication
+import RunningMember
 import Services
 import Store
+import Supervision
 
 /// Plays the peers thread, which has no sockets here.
 extension Member {
     /// A pass in which a message arrives.
     func receive(_ message: Message, _ running: Running) {
         running.durableChecker.noteArrival(of: message)
-        _ = running.guests.give(.messages([message]), as: .peers)
+        _ = running.links.guests.give(.messages([message]), as: .peers)
         endPassOfPeers(running)
     }
 
@@ -29,7 +29,7 @@ extension Member {
     }
 
     private func endPassOfPeers(_ running: Running) {
-        let time = running.guests.keepAlarm(at: now)
+        let time = running.links.guests.keepAlarm(at: now)
         running.switchboard.peersLoan.visit()
         // The member's clock may be slow, so that the last timer has come too early.
         guard let time, time != running.alarm?.time || cluster.now >= running.alarm?.due ?? .start else {
@@ -41,18 +41,9 @@ extension Member {
     }
 
     private func takeOwn(_ answer: LoopInput, _ running: Running) {
-        let id = running.supervision.request?.id
-        switch answer {
-        case .applied(let batch):
-            running.supervision.reached.formUnion(batch.readable)
-            if batch.replies.contains(where: { $0.id == id }) {
-                running.supervision.request?.succeeded = true
-            }
-        case .answered(.dropped(let ids, _)) where ids.first == id:
-            running.supervision.request?.succeeded = false
-        case .restored: disturb(until: cluster.now)
-        default: break
-        }
+        if case .applied(let batch) = answer { running.supervision.reached.formUnion(batch.readable) }
+        if case .restored = answer { disturb(until: cluster.now) }
+        running.supervision.driver.take(answer)
     }
 
     func carry(_ input: PeersInput, _ running: Running) {

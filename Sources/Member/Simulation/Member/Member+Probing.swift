@@ -1,23 +1,14 @@
 import MVCC
-import MemberCore
 import Raft
+import Recovery
 import Replication
 import Store
+import Supervision
 
 /// Carries the probes and questions of a member. They are late, some are lost, and a stranger may respond.
 extension Member {
     /// The member as a list has it.
     var line: NamedPeer { NamedPeer(name: name, urls: [url]) }
-
-    func round(of urls: [String]) -> Supervision.Ending {
-        var responses: [String: PeerReport] = [:]
-        return { member, _ in
-            for url in urls where responses[url] == nil && member.chance.happens(600) {
-                responses[url] = member.probe(url)
-            }
-            return urls.allSatisfy { responses[$0] != nil } ? .reports(responses) : nil
-        }
-    }
 
     /// The response that this member gets at a URL now.
     func probe(_ url: String) -> PeerReport {
@@ -48,7 +39,7 @@ extension Member {
 
     private var report: PeerReport {
         guard let running else { return .silent(reason: "connection refused") }
-        var report = running.supervision.supervisor.report(state(running), at: now)
+        var report = running.supervision.driver.report(for: .plain)
         let (voters, leader) = (
             report.members.filter { !$0.isLearner }.map(\.id), running.replica.status.leader
         )
@@ -61,32 +52,37 @@ extension Member {
             $0.leads ? $0.replica.status.committed : nil
         }
         report.isConfirmed = following > voters.count / 2 && committed.map { $0 <= running.published } == true
-        report.proof = recovery.proof
+
         // Where any member may be etcd 3.5 at its next start, the version of the cluster stays undecided.
         if cluster.scenario.etcdPermille == 0 { report.version = running.membership.servedVersion }
         return .running(report)
     }
 
-    func response(to question: Question) -> Supervision.Ending {
+    /// Returns what has to be called at every tick, until it has called `done` and returns true.
+    func ask(_ question: Question, done: @escaping (Question.Response?) -> Void) -> () -> Bool {
         let deadline = cluster.now + 2 * cluster.scenario.electionTimeout
         // The ReadIndex that the asked member waits for.
         var read: (boot: BootID, token: UInt64)?
-        return { member, _ in
+        func end(_ response: Question.Response?) -> Bool {
+            done(response)
+            return true
+        }
+        return { [unowned self] in
             if let (boot, token) = read {
-                let asked = member.cluster.members[boot.member].lives(boot)
-                if asked?.supervision.reached.remove(token) != nil { return .responded(question, .caughtUp) }
-                return member.cluster.now >= deadline ? .responded(question, nil) : nil
+                let asked = cluster.members[boot.member].lives(boot)
+                if asked?.supervision.reached.remove(token) != nil { return end(.caughtUp) }
+                return cluster.now >= deadline && end(nil)
             }
-            guard member.chance.happens(800) else { return nil }
-            let asked = question.peer.map { $0.peerURLs.first.flatMap(member.reach) } ?? member
-            guard let asked, let running = asked.running else { return .responded(question, nil) }
+            guard chance.happens(800) else { return false }
+            let asked = question.peer.map { $0.peerURLs.first.flatMap(reach) } ?? self
+            guard let asked, let running = asked.running else { return end(nil) }
             guard question.subject == .readIndex else {
-                return .responded(question, asked.response(to: question.subject, running))
+                return end(asked.response(to: question.subject, running))
             }
             let token = running.ids.draw()
             read = (running.boot, token)
             asked.tell(.readIndex(token: token), in: running)
-            return nil
+            return false
         }
     }
 

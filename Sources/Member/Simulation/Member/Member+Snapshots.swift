@@ -1,65 +1,33 @@
 import Backend
-import Drivers
 import Journal
 import MVCC
-import MemberCore
 import Net
 import Pacing
 import Raft
+import Recovery
 import Replication
+import RunningMember
 import Store
 import Transfer
 
-/// Drives the snapshot worker, and carries snapshot files between members as the daemon's peers thread does.
+/// Plays the snapshot thread, and carries snapshot files between members as the daemon's peers thread does.
 extension Member {
-    func tell(_ input: SnapshotInput, _ running: Running) {
-        running.switchboard.deliver(input, to: running.switchboard.snapshot)
-    }
-
-    /// A turn of the snapshot worker. It has turns while a file is being written, too.
-    func minister(_ running: Running) {
-        var inputs: [SnapshotInput] = []
-        running.switchboard.snapshot.drain(into: &inputs)
-        for input in inputs { running.snapshotWorker.take(input, at: now, into: &running.outbox) }
-        running.snapshotWorker.endTurn(at: now)
-        draft(running)
-        running.switchboard.deliver(&running.outbox)
-    }
-
-    /// Takes the image for the file that is due. The file is written some time later, so that writes,
+    /// A turn of the snapshot thread. A file is written some time after it has begun, so that writes,
     /// compactions and received snapshots come in between.
-    private func draft(_ running: Running) {
-        while !running.isDrafting, running.snapshotWorker.isDue {
-            if isOverloaded, !running.snapshotWorker.isAwaited {
-                running.snapshotWorker.gaveUp(into: &running.outbox)
-                continue
-            }
-            guard running.snapshotWorker.wantsFile else {
-                cluster.note("member \(place) leaves a snapshot file out")
-                cluster.count(.snapshotIsLeftOut)
-                running.snapshotWorker.leaveOut(into: &running.outbox)
-                continue
-            }
-            do {
-                running.image = try DatabaseImage(of: running.keyspace.environment)
-                running.isDrafting = true
-                running.draftPace = SnapshotPace(running.backlogs, for: running.snapshotWorker)
-                plan(.snapshotDrafted(running.boot), in: chance.skewed(50, cluster.scenario.snapshotTime / 2))
-            } catch {
-                running.snapshotWorker.failed(error, into: &running.outbox)
-            }
-        }
+    func minister(_ running: Running) {
+        if running.snapshots.turn() { judgeLowSpace(running) }
+        guard !running.isDrafting, running.snapshots.worker.isDue else { return }
+        guard running.snapshots.beginFile() else { return cluster.count(.snapshotIsLeftOut) }
+        (running.isDrafting, running.holdsImage) = (true, true)
+        plan(.snapshotDrafted(running.boot), in: chance.skewed(50, cluster.scenario.snapshotTime / 2))
     }
 
     /// Writes the file at once. Its steps then take their time, and it is complete after the last.
-    private func write(_ image: DatabaseImage, _ running: Running) {
-        let (worker, environment) = (running.snapshotWorker, running.keyspace.environment)
+    private func dump(_ running: Running) {
+        let environment = running.keyspace.environment
         let readsBefore = environment.openReads
         do {
-            var cost = SnapshotCost()
-            running.draft = try SnapshotWriter.dump(
-                image, into: worker.directory, base: worker.base, cost: &cost
-            ) { size in
+            running.draft = try running.snapshots.dump { size in
                 // The daemon's steps are far smaller than the pacer's unit.
                 let unit = cluster.scenario.pacing.unit / 4
                 running.draftSteps += stride(from: 0, to: size, by: unit).map { min(unit, size - $0) }
@@ -68,15 +36,12 @@ extension Member {
                     "member \(place) holds pages of its database while a snapshot pauses")
                 return true
             }
-            running.draftCost = cost
-            if cost.isAppended { cluster.note("member \(place) appends a snapshot to the last one") }
             plan(.snapshotDrafted(running.boot), in: chance.skewed(50, cluster.scenario.snapshotTime / 2))
         } catch {
             if let error = error as? BackendError, !hasFlippedBit {
                 cluster.referee.fail("member \(place) has lost records that a snapshot held: \(error)")
             }
-            running.snapshotWorker.failed(error, into: &running.outbox)
-            endDraft(running)
+            endFile(running) { throw error }
         }
     }
 
@@ -88,7 +53,7 @@ extension Member {
         cluster.referee.expect(holds.count == 0, "member \(place) holds records at rest")
         // One that is due may be on its way to the worker, or wait after a failure.
         let allowed = 2 * (cluster.scenario.snapshotCounts.max() ?? 0)
-        let last = running.snapshotWorker.checkpoint
+        let last = running.snapshots.worker.checkpoint
         cluster.referee.expect(
             running.machine.consistentIndex <= last + allowed,
             "member \(place) needs its WAL since \(last.rawValue) at rest")
@@ -96,40 +61,28 @@ extension Member {
 
     /// Goes on with the file: writes it, lets a step pass, finishes it, or ends the rest behind it.
     func advanceDraft(_ running: Running) {
-        if let image = running.image.take() { return write(image, running) }
-        if !running.draftSteps.isEmpty, running.snapshotWorker.mustGiveUp {
+        if exchange(&running.holdsImage, with: false) { return dump(running) }
+        guard running.draft != nil else {
+            running.isDrafting = false
+            return minister(running)
+        }
+        guard let size = running.draftSteps.popFirst() else {
+            return endFile(running) { running.draft.take() }
+        }
+        guard running.snapshots.mayGoOn else {
             cluster.note("member \(place) gives a snapshot file up")
             running.draft = nil
-            running.snapshotWorker.gaveUp(into: &running.outbox)
-            return endDraft(running)
+            return endFile(running) { nil }
         }
-        if let size = running.draftSteps.popFirst() {
-            let isSlow = cluster.lasting?.suffers(self, from: .compressor) == true
-            let time = Duration.microseconds(isSlow ? 400 * size : size / 16)
-            let isAwaited = running.snapshotWorker.isAwaited
-            let pause = running.draftPace?.pause(
-                afterReading: size, processorTime: time, isAwaited: isAwaited)
-            return plan(.snapshotDrafted(running.boot), in: max(time, pause ?? .zero).delay)
-        }
-        guard let writer = running.draft.take() else {
-            running.isDrafting = false
-            draft(running)
-            return running.switchboard.deliver(&running.outbox)
-        }
-        do {
-            let summary = try writer.finish()
-            running.snapshotWorker.saved(summary, cost: running.draftCost, into: &running.outbox)
-        } catch {
-            running.snapshotWorker.failed(error, into: &running.outbox)
-        }
-        endDraft(running)
+        let isSlow = cluster.lasting?.suffers(self, from: .compressor) == true
+        let time = Duration.microseconds(isSlow ? 400 * size : size / 16)
+        let pause = running.snapshots.pause(afterReading: size, processorTime: time)
+        plan(.snapshotDrafted(running.boot), in: max(time, pause).delay)
     }
 
-    private func endDraft(_ running: Running) {
-        let rest = running.draftPace.take()?.end(isAwaited: running.snapshotWorker.isAwaited)
+    private func endFile(_ running: Running, _ written: () throws -> SnapshotWriter?) {
         running.draftSteps = []
-        plan(.snapshotDrafted(running.boot), in: rest?.delay ?? 0)
-        running.switchboard.deliver(&running.outbox)
+        plan(.snapshotDrafted(running.boot), in: running.snapshots.endFile(written).delay)
     }
 
     /// Sends a snapshot message with the bytes of its file, in etcd's form if either member plays etcd.
@@ -230,7 +183,7 @@ extension Member {
         running.receivedCount += 1
         let file = try IncomingSnapshot(
             in: snapshots, number: 0, database: directory.database + ".new.\(running.receivedCount)",
-            for: running.loadedSnapshot)
+            for: running.links.loadedSnapshot)
         try file.append(stream.bytes)
         try file.finish(position: stream.metadata.id)
     }

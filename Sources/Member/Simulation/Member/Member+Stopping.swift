@@ -1,9 +1,9 @@
 import Archive
-import Drivers
 import Journal
-import MemberCore
 import Net
 import Raft
+import Recovery
+import RunningMember
 import Store
 
 /// Takes a member down, and leaves its log as such an end would.
@@ -89,8 +89,6 @@ extension Member {
         while running.journal.next != nil { try write(running) }
         running.journal.takeMail()
         while running.journal.next != nil { try write(running) }
-        // The worker has seen `stop`, so this only closes the WAL.
-        try running.journal.run()
         running.status.walClosed()
     }
 }

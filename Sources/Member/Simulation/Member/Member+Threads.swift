@@ -1,8 +1,7 @@
-import Drivers
-import MemberCore
 import Net
 import Raft
 import Replication
+import RunningMember
 import Services
 import Store
 
@@ -56,7 +55,7 @@ extension Member {
             return goOnWriting(running)
         case .catchUp: running.catchUp.turn(wasIdle: chance.happens(20))
         case .apply: guard apply(running) else { return }
-        case .flush: wakeFlush(running)
+        case .flush: planFlush(running)
         case .snapshot: minister(running)
         case .loop: running.loop.pass(running)
         case .peers: wakePeers(running)
@@ -76,7 +75,7 @@ extension Member {
         running.loop.tick()
         repeatOvertakenSnapshot(running)
         watchVolume(running)
-        supervise(running)
+        running.supervision.tick(running)
         guard self.running != nil else { return }
         tell(.connected(Set(linkedPeers.map(\.id))), running)
         running.workers.replica.work { $0.turn(tickLate: .zero) }
@@ -88,7 +87,7 @@ extension Member {
     /// Makes a turn of the apply worker, and then pauses for a backlog. Returns false while it does.
     private func apply(_ running: Running) -> Bool {
         if !running.isApplyPaused { running.workers.apply.work { $0.turn() } }
-        let pause = running.backlogs.pauseOfApply()
+        let pause = running.links.backlogs.pauseOfApply()
         running.isApplyPaused = pause != nil
         guard let pause else { return true }
         cluster.count(.entriesWaitForBacklog)

@@ -1,11 +1,11 @@
 import Backend
-import Drivers
 import Journal
 import MVCC
-import MemberCore
 import Net
 import Pacing
 import Raft
+import Recovery
+import RunningMember
 import Store
 
 /// Gives a member a volume that its files can fill. The operator enlarges it when the member
@@ -33,12 +33,8 @@ extension Member {
 
     func watchVolume(_ running: Running) {
         limitVolume()
-        guard cluster.now >= running.nextLook, let watch = running.snapshotWorker.watch else { return }
-        running.nextLook = cluster.now + watch.interval.delay
-        running.snapshotWorker.look(into: &running.outbox)
-        if watch.wantsCheckpoint { cluster.count(.snapshotIsTakenEarly) }
-        judgeLowSpace(running)
-        running.switchboard.deliver(&running.outbox)
+        if isOverloaded { running.links.backlogs.pacer.applied(bytes: 24 * cluster.scenario.pacing.unit) }
+        minister(running)
     }
 
     /// The record of a checkpoint releases the segments before it, so the database must have them already.
@@ -49,7 +45,8 @@ extension Member {
     }
 
     /// Has to be called when the member has just looked at its volume.
-    private func judgeLowSpace(_ running: Running) {
+    func judgeLowSpace(_ running: Running) {
+        if running.snapshots.worker.watch?.wantsCheckpoint == true { cluster.count(.snapshotIsTakenEarly) }
         guard let checkpoint = running.status.checkpoint, cluster.scenario.walsMax > 0, !disk.hasFailed,
             let free = disk.freeBytes(at: directory.wal), free < cluster.scenario.segmentSize
         else { return }

@@ -1,8 +1,8 @@
 import Journal
-import MemberCore
 import Net
 import Pacing
 import Raft
+import Recovery
 import Replication
 import Store
 
@@ -22,7 +22,7 @@ final class Member {
     var enlargements = 0
     /// The free bytes that its volume reports in a `DamageDrill`, whatever it holds.
     var reportedRoom: UInt64?
-    /// True while it gives snapshot files up, as under a heavy load.
+    /// True while its pacer is told of a heavy load, under which it leaves snapshot files out.
     var isOverloaded = false
     /// Whether one step of the disk was made to find no space, as if another program had filled it.
     var wasDeniedSpace = false

@@ -1,7 +1,6 @@
-import Drivers
-import MemberCore
 import Raft
 import Replication
+import RunningMember
 import Store
 
 /// Notes what the drivers of a member do in one event. They hold their workers meanwhile, so the checkers

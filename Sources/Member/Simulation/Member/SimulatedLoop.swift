@@ -1,11 +1,10 @@
-import Drivers
 import HTTP
 import MVCC
-import MemberCore
 import Net
 import Pacing
 import Raft
 import Replication
+import RunningMember
 import Scheduling
 import Services
 import Store
@@ -32,22 +31,16 @@ final class SimulatedLoop {
 
     private static let tickInterval = UInt64(MemberSettings.expiryInterval.saturatedNanoseconds / 1000)
 
-    init(
-        _ recorder: Recorder, _ boot: BootID, _ store: MemberStore, _ engine: EngineLink,
-        _ switchboard: Switchboard, _ backlogs: Backlogs, ids: RequestIDs.Boot
-    ) {
+    init(_ recorder: Recorder, _ boot: BootID, _ links: MemberLinks) {
         let member = recorder.member
-        (self.member, self.boot, self.engine, self.switchboard) = (member, boot, engine, switchboard)
-        var context = ServicesContext(
-            member: member.id, clusterID: member.cluster.id, limits: member.cluster.serving.limits,
-            engine: engine, keyspace: store.keyspace, lessor: store.lessor, membership: store.membership,
-            alarms: store.alarms, auth: store.auth, metrics: CallMetrics(loops: 1), boot: ids,
-            clock: { recorder.member.now })
-        spool = SimulatedSpoolSpace(capacity: member.cluster.serving.spoolBytes, status: backlogs.status)
+        (self.member, self.boot, engine, switchboard) = (member, boot, links.engine, links.switchboard)
+        var context = links.servicesContext(member.cluster.serving.limits, metrics: CallMetrics(loops: 1))
+        spool = SimulatedSpoolSpace(capacity: member.cluster.serving.spoolBytes, status: links.status)
         context.spoolSpace = spool
-        context.proposed = backlogs.pacer.proposed
+
         records = recorder.records
-        services = LoopServices(context: context, index: 0, reader: store.keyspace.makeReader(cache: records))
+        services = LoopServices(
+            context: context, index: 0, reader: links.store.keyspace.makeReader(cache: records))
         guard let clients = services.clients else { fatalError("The services count no clients.") }
         scheduler = clients.scheduler
         driver = LoopDriver(services, index: 0, link: engine)

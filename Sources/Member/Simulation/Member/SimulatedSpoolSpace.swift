@@ -1,5 +1,5 @@
-import MemberCore
 import Replication
+import RunningMember
 import Services
 import Synchronization
 

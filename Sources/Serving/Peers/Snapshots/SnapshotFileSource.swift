@@ -53,7 +53,7 @@ struct SnapshotFileSource: Sendable {
             offset += piece.count
             let isTaken = pipe.writeFromThread(piece)
             let early = .seconds(Double(offset) / Double(bytesPerSecond)) - (MonotonicTime.now() - start)
-            let urgency: PacedWork.Urgency = disk.pacer?.isBusy == true ? .pressing : .awaited
+            let urgency: PacedWork.Urgency = disk.pacer?.load ?? .light >= .busy ? .pressing : .awaited
             let paced = work?.pause(urgency, processorTime: timer.lap(), cost: piece.count)
             let pause = max(early, paced ?? .zero)
             guard isTaken, pause < .milliseconds(1) || pipe.pauseThread(pause) else {

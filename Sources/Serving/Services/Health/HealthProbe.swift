@@ -5,9 +5,7 @@ import Store
 
 /// Reads for the health pages. They read at most one key.
 package struct HealthProbe {
-    /// Unlike in etcd, a read does not wait for the WAL. So a disk that hangs for this long is reported by
-    /// itself.
-    package static let diskTimeMax: Duration = .seconds(3)
+    /// Unlike in etcd, a read does not wait for the WAL. So a disk that hangs is reported by itself.
     package static let hangingWAL = "the disk of the WAL hangs"
 
     let requests: EngineRequests

@@ -133,14 +133,9 @@ extension EngineRequests {
     func proposeWhileLeading(
         _ term: Term, _ kind: InternalRaftRequest.Kind, _ request: [UInt8], _ waiter: Waiter
     ) {
-        let asker = context.auth.ownIdentity
         let id = drawID()
-        var data: [UInt8] = []
-        // The span does not outlive `request`.
-        unsafe data.appendInternalRaftRequest(
-            kind, request.span.bytes, id: id, username: asker.user, authRevision: asker.revision)
         waiters.insert(waiter, id: id, deadline: deadline)
-        context.engine.proposeWhileLeading(term, id, data)
+        context.engine.proposeWhileLeading(term, id, context.auth.ownIdentity.entry(kind, request, id: id))
     }
 }
 

@@ -1,3 +1,4 @@
+import DequeModule
 import EtcdAPI
 import HTTP
 import Net
@@ -21,7 +22,7 @@ final class EngineRequests {
     let jobs: BackgroundJobs
     var runningJob: RunningJob?
     var reads: ReadRounds
-    var walWaits = WALWaits()
+    var walWaits: Deque<WALWait> = []
     var leaderWaiters: [UInt64: LeaderWaiter] = [:]
     /// The bytes of entries since the last portion, what is left of the present one, and when it may begin.
     var portion = (bytes: 0, left: 0, start: MonotonicTime(nanoseconds: 0))
@@ -115,7 +116,7 @@ final class EngineRequests {
             }
         }
         leaderWaiters.removeAll()
-        reviewWALWaits(at: MonotonicTime(nanoseconds: .max))
+        for wait in exchange(&walWaits, with: []) { wait.then(false) }
         runningJob.take()?.refused(status)
         jobs.forgetAll()
         scheduler.dropAll()

@@ -17,8 +17,8 @@ enum PendingRead {
     case authStatus(GRPCCall)
     case downgrade(GRPCCall, DowngradeRequest)
     case authenticate(GRPCCall, Login)
-    /// A call whose token this member does not know yet, with its request.
-    case admission(GRPCCall, Method, [UInt8])
+    /// A call that may depend on a token, a permission or a revision which this member lacks.
+    case admission(ParkedCall)
     /// The time a lease has left, and its keys where wanted.
     case timeToLive(GRPCCall, lease: Int64, KeysOfLease)
     /// Renewals of one stream, up to those that came before this round was asked for.
@@ -50,7 +50,7 @@ enum PendingRead {
     /// The bytes of its request that it holds.
     var heldBytes: Int {
         switch self {
-        case .admission(_, _, let request): request.count
+        case .admission(let parked): parked.request.count
         case .authenticate(_, let login): login.byteCount
         case .downgrade(_, let request): request.version.utf8.count
         default: listingBytes ?? 0
@@ -68,7 +68,7 @@ enum PendingRead {
         case .authStatus(let call): (call, .authStatus)
         case .downgrade(let call, _): (call, .downgrade)
         case .authenticate(let call, _): (call, .authenticate)
-        case .admission(let call, let method, _): (call, method)
+        case .admission(let parked): (parked.call, parked.method)
         case .timeToLive(let call, _, _): (call, .leaseTimeToLive)
         case .renewals, .step: nil
         }

@@ -8,13 +8,6 @@ import Net
 /// the client has left. So a refusal only stands in for a timeout: a call that could not be answered in its
 /// time waits for half of that, and runs if the member recovers. Every other call is handled as usual.
 struct Detour {
-    /// A call that waits, and has not been proposed.
-    struct Held {
-        let call: GRPCCall
-        let method: Method
-        let request: [UInt8]
-    }
-
     /// etcd's Go client makes so many attempts by default (client/v3/options.go).
     private static let attempts = 100
     /// Ten ticks, and so ten attempts. See `isNearDeadline`.
@@ -24,8 +17,8 @@ struct Detour {
     /// Then all are forgotten, and the next attempt of each counts as its first.
     private static let requestsMax = 16_384
 
-    /// The oldest first.
-    var held: [Held] = []
+    /// The calls that wait unproposed, the oldest first.
+    var held: [ParkedCall] = []
     private let requestTimeout: Duration
     /// See `Health.expectedWait`.
     private var expectedWait = 0.0

@@ -17,7 +17,7 @@ import Wire
 extension LoopServices {
     /// Has to be called at each tick.
     func followAvailability() {
-        let (status, now) = (context.engine.status, requests.now)
+        let (status, now, isHealing) = (context.engine.status, requests.now, fault == .healing)
         guard status.health.unavailability != nil || isHealing else {
             for held in detour.take()?.held ?? [] { resume(held) }
             return
@@ -29,7 +29,7 @@ extension LoopServices {
         for held in waiting {
             if isHealing {
                 let isOverdue = now - held.call.began >= context.limits.requestTimeout
-                if isOverdue { refuse(held, .healing) } else { detour?.held.append(held) }
+                if isOverdue { refuse(held, GRPCStatus(.healing)) } else { detour?.held.append(held) }
             } else if !held.call.movesOn || !present.wouldTimeOut(held.call) {
                 resume(held)
             } else if present.hasWaited(held.call, size: held.request.count, at: now) {
@@ -47,7 +47,7 @@ extension LoopServices {
     /// Returns whether it keeps a call whose request has just arrived during a detour. A Range is not kept,
     /// because it can be sent on while it waits for its ReadIndex.
     func holdsInDetour(_ call: GRPCCall, _ method: Method, _ request: borrowing RawSpan) -> Bool {
-        if !isHealing {
+        if fault != .healing {
             guard method.mayBeSentOn, call.movesOn, detour?.wouldTimeOut(call) == true,
                 !isSerializable(method, request)
             else { return false }
@@ -55,7 +55,7 @@ extension LoopServices {
             if method == .range { return false }
         }
         call.requestMemory = call.reserveRequest(bytes: request.byteCount)
-        detour?.held.append(Detour.Held(call: call, method: method, request: request.copied()))
+        detour?.held.append(ParkedCall(call, method, request, before: .accept))
         return true
     }
 
@@ -63,19 +63,6 @@ extension LoopServices {
     func sendsOn(dropped waiter: Waiter) -> Bool {
         guard detour != nil, let (call, method) = waiter.call else { return false }
         return call.movesOn && method.mayBeSentOn
-    }
-
-    func refuse(_ held: Detour.Held, _ status: GRPCStatus) {
-        held.call.releaseRequest()
-        responder.finish(held.call, held.method, status)
-    }
-
-    private func resume(_ held: Detour.Held) {
-        guard held.call.isOpen else { return }
-        if let refusal { return refuse(held, refusal) }
-        held.call.releaseRequest()
-        // The span does not outlive `held`.
-        unsafe accept(held.call, held.method, held.request.span.bytes)
     }
 
     private func sendReadsOn(_ detour: Detour, isDiskStalled: Bool) {

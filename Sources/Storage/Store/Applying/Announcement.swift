@@ -37,11 +37,7 @@ package enum Announcement: Sendable, Equatable {
             }.encoded
         }
         let (kind, message) = request
-        var data: [UInt8] = []
-        // The span does not outlive `message`.
-        unsafe data.appendInternalRaftRequest(
-            kind, message.span.bytes, id: id, username: asker.user, authRevision: asker.revision)
-        return data
+        return asker.entry(kind, message, id: id)
     }
 
     private var bare: (path: String, value: String) {

@@ -34,12 +34,24 @@ package struct StoredState: Sendable, Equatable {
     }
 
     /// A value of a bucket that cannot be read: the database is damaged or of another kind.
-    package enum LoadError: Error, Equatable {
+    package enum LoadError: Error, Equatable, CustomStringConvertible {
         case backend(BackendError)
         case keys(MVCCError)
         case damaged(Bucket, key: [UInt8])
         /// It stands for this entry, not for the one it was said to stand for.
         case position(EntryID)
+
+        package var description: String {
+            switch self {
+            case .backend(let error): "\(error)"
+            case .keys(let error): "\(error)"
+            case .damaged(let bucket, let key):
+                "the record of bucket \(bucket.name) with key \(String(decoding: key, as: UTF8.self)) "
+                    + "is damaged"
+            case .position(let id):
+                "its entry is index \(id.index.rawValue) of term \(id.term.rawValue), not what its name says"
+            }
+        }
     }
 
     /// Reads all of it.

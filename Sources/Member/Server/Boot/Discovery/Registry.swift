@@ -3,9 +3,9 @@ import EtcdAPI
 import FoundationEssentials
 import HTTP
 import Logging
-import MemberCore
 import Net
 import Peers
+import Recovery
 import SwiftProtobuf
 import TLS
 import Wire

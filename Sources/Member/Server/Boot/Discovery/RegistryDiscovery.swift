@@ -1,8 +1,8 @@
 import DaemonConfiguration
 import Logging
-import MemberCore
 import Net
 import Raft
+import Recovery
 import Store
 
 /// Founds a cluster whose members know only a token and another etcd (v3 discovery):

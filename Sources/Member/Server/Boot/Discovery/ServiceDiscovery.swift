@@ -1,7 +1,7 @@
 import DaemonConfiguration
 import Logging
-import MemberCore
 import Net
+import Recovery
 import Wire
 
 /// Finds the founders of a cluster in the SRV records of a domain (--discovery-srv):
