@@ -31,7 +31,8 @@ package final class Pacer: Sendable {
         var course: Course
         /// The time from which the backlog no longer counts, unless it is reported again.
         var expiry: Duration?
-        /// Whether the work is given up before anybody has to wait for it.
+        /// Whether the work is given up rather than slowing the clients. Its bound still holds, in case it
+        /// hangs.
         var isOptional = false
 
         package init(size: Int = 0, _ course: Course = .reported, until expiry: Duration? = nil) {
@@ -40,8 +41,6 @@ package final class Pacer: Sendable {
 
         func size(at now: Duration) -> Int { expiry.map { now >= $0 } == true ? 0 : size }
 
-        /// What writes and entries may have to wait for.
-        fileprivate func pressure(at now: Duration) -> Int { isOptional ? 0 : size(at: now) }
     }
 
     private struct State {
@@ -97,7 +96,7 @@ package final class Pacer: Sendable {
             Self.works.first { work in
                 let backlog = state.backlogs[work.rawValue]
                 return backlog.size > limits.bound(of: work) && backlog.course != .suspended
-                    && backlog.pressure(at: now) > 0
+                    && backlog.size(at: now) > 0
             }
         }
     }
@@ -107,7 +106,9 @@ package final class Pacer: Sendable {
 
     private func backlog(in state: State, at now: Duration) -> Double {
         Self.works.reduce(0) {
-            max($0, Double(state.backlogs[$1.rawValue].pressure(at: now)) / Double(limits.bound(of: $1)))
+            let backlog = state.backlogs[$1.rawValue]
+            return backlog.isOptional
+                ? $0 : max($0, Double(backlog.size(at: now)) / Double(limits.bound(of: $1)))
         }
     }
 

@@ -72,7 +72,9 @@ import Testing
     }
 
     @Test func `no write is slowed for a snapshot that may be left out`() {
-        #expect(run(offered: 300, speed: 80).slowedShare == 0 && pacer.workAtBound == nil)
+        #expect(run(offered: 300, speed: 80).slowedShare == 0)
+        // It is given up long before, unless it hangs.
+        #expect(pacer.workAtBound == .snapshot)
     }
 
     @Test func `faster writes are slowed evenly to what awaited snapshots can do`() {

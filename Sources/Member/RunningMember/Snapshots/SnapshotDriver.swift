@@ -16,8 +16,6 @@ import Telemetry
 /// A file takes the calls `beginFile`, `dump`, `pause` for each step of that, and `endFile`.
 package final class SnapshotDriver {
     private struct Draft {
-        /// It holds records of the database, until the dump takes it.
-        var image: DatabaseImage?
         var pace: SnapshotPace
         var cost = SnapshotCost()
         let began: MonotonicTime
@@ -31,6 +29,8 @@ package final class SnapshotDriver {
     private let isDirectoryLost: () -> Bool
     private var outbox = Outbox()
     private var draft: Draft?
+    /// It holds records of the database, from `beginFile` until the dump takes it.
+    private var image: DatabaseImage?
     private var lookDue: MonotonicTime
     private var inspectionDue: MonotonicTime
 
@@ -97,8 +97,8 @@ package final class SnapshotDriver {
                 continue
             }
             do {
-                let image = try DatabaseImage(of: links.store.keyspace.environment)
-                draft = Draft(image: image, pace: SnapshotPace(links.backlogs, for: worker), began: links.now)
+                image = try DatabaseImage(of: links.store.keyspace.environment)
+                draft = Draft(pace: SnapshotPace(links.backlogs, for: worker), began: links.now)
                 return true
             } catch {
                 fail(error)
@@ -109,11 +109,12 @@ package final class SnapshotDriver {
 
     /// Writes all but the end of the file. See `SnapshotWriter.dump`.
     package func dump(goesOn: (Int) -> Bool) throws -> SnapshotWriter? {
-        guard let image = draft?.image.take() else { fatalError("A snapshot is written that has not begun.") }
+        guard let image = image.take() else { fatalError("A snapshot is written that has not begun.") }
         var cost = SnapshotCost()
-        defer { draft?.cost = cost }
         let (directory, base) = (worker.directory, worker.base)
-        return try SnapshotWriter.dump(image, into: directory, base: base, cost: &cost, goesOn: goesOn)
+        let writer = try SnapshotWriter.dump(image, into: directory, base: base, cost: &cost, goesOn: goesOn)
+        draft?.cost = cost
+        return writer
     }
 
     /// The pause after a step of the dump.

@@ -67,8 +67,9 @@ package struct SnapshotWorker {
     /// Whether the file that is being written has to be given up.
     package var mustGiveUp: Bool { !peers.isAwaited && watch?.isFileInTheWay == true }
 
-    /// The snapshot to whose file the next one may be appended.
-    package var base: EntryID? { peers.newest?.id }
+    /// The snapshot to whose file the next one may be appended. Inlined into the driver, it crashes Swift
+    /// 6.3.1.
+    @inline(never) package var base: EntryID? { peers.newest?.id }
 
     /// Whether another member waits for the next file.
     package var isAwaited: Bool { peers.isAwaited }
