@@ -2,8 +2,8 @@
 
 Only our members get damage, because etcd does not repair itself: it serves a damaged value, and does not start from a
 damaged WAL. A member of etcd gets the cheapest repair by an operator instead. It is killed, and then started with sound
-files if the database is hit, or replaced if the WAL is. Only where our member may have nothing to repair a flipped bit
-from, etcd gets the same bit.
+files if the database is hit, or replaced if the WAL is. Where our member may have nothing to repair a flipped bit
+from, and so either starts again or refuses that value, etcd starts again with the same bit.
 """
 
 import concurrent.futures
@@ -102,12 +102,13 @@ class Incidents:
 
     def flip_value(self, member: Member, incident: Incident) -> None:
         """A bit flips in the value of the old key `amount`, which is then read at the running member."""
-        if member.binary == REAL and not self.story.setup.may_keep_damage:
-            return self.kill(member, incident)
         number = int(incident.amount)
-        flip_all(database(member), beginning_of_value(number))
+        if member.binary != REAL or self.story.setup.may_keep_damage:
+            flip_all(database(member), beginning_of_value(number))
+        if member.binary == REAL:
+            return self.kill(member, incident)
         with self.starting(member):
-            self.operate(member, "get", f"old/{number}", "--consistency=s", "--command-timeout=1s", "--hex")
+            self.operate(member, "get", f"old/{number}", "--consistency=s", "--command-timeout=1s")
 
     def lose_database(self, member: Member, incident: Incident) -> None:
         with self.down(member, signal.SIGKILL, incident.seconds):
