@@ -41,6 +41,7 @@ final class DaemonSupervision: SupervisorHost {
     private let questions: QuestionClient
     private let caller: [WebHeader]
     private var waits: WaitReporter
+    private var hasOpenedPorts = false
     /// The reason for which each learner was not promoted, as it was logged.
     private var refusals: [MemberID: String] = [:]
 
@@ -65,7 +66,9 @@ final class DaemonSupervision: SupervisorHost {
         let pause = driver.tick()
         // Clients wait in the backlog during a start. After a while they are better refused, and go
         // elsewhere.
-        if driver.supervisor.waits[.healing] != nil { links.switchboard.tellLoops(.serve) }
+        if driver.supervisor.waits[.healing] != nil, !exchange(&hasOpenedPorts, with: true) {
+            links.switchboard.tellLoops(.serve)
+        }
         waits.report(driver.supervisor)
         let (health, keyspace) = (links.status.health, links.store.keyspace)
         keyspace.needed.setSpaceShort(!start.disk.space.hasRoom)
