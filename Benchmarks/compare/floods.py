@@ -12,7 +12,6 @@ from loads import AllMembers, Report, benchmark, benchmark_text, started
 from rows import Sheet, ours_at_most
 from run import Options, warm_flags
 from sick import CLIENT_FLAGS, NOTICE_SECONDS, ROWS, SOUND_SECONDS, figures
-from storage_compression import LZ4
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
@@ -68,17 +67,17 @@ def unequal_members(options: Options, sheet: Sheet) -> None:
 def equal_members(options: Options, sheet: Sheet) -> None:
     pods = Load(0, 10_000, 100_000, 0, members=3).scaled(options)
 
-    def add(title: str, load: list[object], *flags: str) -> None:
-        def sample(program: list[str]) -> Report:
-            with running(program[0], pods, *program[1:]) as cluster:
+    def add(title: str, load: list[object]) -> None:
+        def sample(binary: str) -> Report:
+            with running(binary, pods) as cluster:
                 return benchmark(AllMembers(cluster), *load)
 
-        samples = options.samples({"ours": [options.ours, *flags], "etcd": [options.etcd]}, sample, rounds_max=1)
+        samples = options.samples(options.binaries(), sample, rounds_max=1)
         command = benchmark_text(*load)
         sheet.add(title, "requests/s", samples, lambda each: each.json["requestsPerSecond"], command)
         sheet.add(f"{title}: refused", "Puts", samples, lambda each: each.json["failed"], command, ours_at_most(0))
 
-    add("a fill with 1 GB of Pods, ours with lz4", pods.puts("--sequential-keys", "--total", pods.keys), LZ4)
+    add("a fill with 1 GB of Pods", pods.puts("--sequential-keys", "--total", pods.keys))
     add("60,000 Puts of 256 bytes, 12,000 at once", [
         "put", "--conns", 60, "--clients", options.count(12_000), "--val-size", 256, "--key-space-size", 60_000,
         "--total", options.count(60_000)])

@@ -64,7 +64,7 @@ RECORDED = {
 }
 # These run only when --only names them, and only print their rows.
 ON_REQUEST = {
-    "compressed-reads": Group("What compression costs the reads of one member.", storage_compression.reads),
+    "compressed-reads": Group("What compression costs the calls at one member.", storage_compression.reads),
     "lasting-full": Group("Puts of a Pod's size as fast as they go, for three minutes, on one member.", lasting.pods),
     "wear": Group("What the disk of three quiet members sees.", disks.wear, through=ALL),
     "slow-disk": Group("Three members on disks of 500 write requests a second.", disks.slow, through=LEADER),

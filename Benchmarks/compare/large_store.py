@@ -12,7 +12,6 @@ from loads import benchmark_text, started
 from returning import RETURN_SECONDS_MAX, replace, revision, seconds_until_back
 from rows import Sheet, at_most, ours_at_most
 from run import FLAGS, Options, metric
-from storage_compression import LZ4
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
@@ -63,7 +62,7 @@ def rebooted_and_replaced(options: Options, sheet: Sheet) -> None:
     pods, period = options.count(PODS), options.seconds(PERIOD_SECONDS)
     load = ["nodes", "--nodes", NODES, "--pods", pods, "--new-pods", NEW_PODS, "--compact-interval", f"{period}s",
             "--duration", "2h", "--compact-other-keys"]
-    flags = [*FLAGS, f"--quota-backend-bytes={64 << 30}", "--snapshot-count=10000", "--log-level=info", LZ4]
+    flags = [*FLAGS, f"--quota-backend-bytes={64 << 30}", "--snapshot-count=10000", "--log-level=info"]
     with Cluster(*flags, binary=options.ours) as cluster:
         # The load goes through the one member that stays.
         entrance = cluster.leader()
@@ -77,7 +76,7 @@ def rebooted_and_replaced(options: Options, sheet: Sheet) -> None:
             before = observe(lambda: time.sleep(period / 8), leader, first)
             phases = {"rebooted": observe(lambda: reboot(first, leader), leader, second),
                       "replaced": observe(lambda: replace(second, leader, WRITES_PER_SECOND), leader, first)}
-    command = f"{benchmark_text(*load)}; beside it {benchmark_text(*PROBE)}; {LZ4}"
+    command = f"{benchmark_text(*load)}; beside it {benchmark_text(*PROBE)}"
     for name, size in sizes.items():
         sheet.add_values(name, "GB", {"ours": size / 1e9, "plain database": plain / 1e9}, command,
                          beside="plain database")

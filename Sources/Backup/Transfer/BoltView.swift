@@ -6,8 +6,8 @@ import Journal
 /// One view of a database as the bytes of a bbolt file, from the first to the last. This is what
 /// Maintenance.Snapshot sends.
 ///
-/// The first pages of such a file say where its last one is, so the records are walked twice. The second
-/// walk releases them, so the file can be sent once.
+/// The first pages of such a file say where its last one is, so the records are walked twice. The first walk
+/// reads only sizes. The second releases the records, so the file can be sent once.
 package struct BoltView: ~Copyable {
     private let image: DatabaseImage
     private let path: String
@@ -16,7 +16,7 @@ package struct BoltView: ~Copyable {
     /// Walks the records for the first time. Throws `cancelled` soon after `isCancelled` has become true.
     package init(of environment: Environment, isCancelled: () -> Bool = { false }) throws(TransferError) {
         let image = try backend { () throws(BackendError) in try DatabaseImage(of: environment) }
-        image.isLastWalk = false
+        image.isMeasuring = true
         head = try BoltExport.run(to: .nowhere, path: environment.path) { add throws(TransferError) in
             var count = 0
             try StateSource.forEach(in: image, path: environment.path) { bucket, key, value in
@@ -26,7 +26,7 @@ package struct BoltView: ~Copyable {
             if isCancelled() { throw .cancelled }
         }
         path = environment.path
-        image.isLastWalk = true
+        image.isMeasuring = false
         self.image = image
     }
 

@@ -19,8 +19,8 @@ package struct RestorePlan: Sendable {
     /// Nil: `<data-dir>/member/wal`.
     package var walDirectory: String?
     package var logOptions = LogOptions()
-    /// With nil the database is compressed only if its volume has no room for plain values.
-    package var compression: ValueCompression?
+    /// Nil writes plain values.
+    package var compression: ValueCompression? = ValueCompression()
     /// The members of the new cluster, with ids.
     package var members: [ClusterMember]
     /// Which of them this is.
@@ -66,7 +66,6 @@ package struct RestoreReport: Sendable {
     package var archived: (folder: String, time: Timestamp)?
     /// The faults of an archive that were met, and did not stand in the way.
     package var damage: [Damage] = []
-    package var isCompressed = false
 }
 
 /// Makes the data directory of a member of a new cluster from any state: keys with their
@@ -96,12 +95,9 @@ package struct Restore {
     /// The directory may have other files, but no log and no state.
     package func runInPreparedDirectory() throws(TransferError) -> RestoreReport {
         var report = RestoreReport()
-        let environment = try fittingVolume { (restore) throws(TransferError) in
-            let environment = try restore.writeDatabase(&report)
-            if isDirectory(plan.source), Catalog.of(plan.source) == nil {
-                report.caughtUp = try LogCatchUp.run(environment, wal: plan.source + "/member/wal")
-            }
-            return environment
+        let environment = try writeDatabase(&report)
+        if isDirectory(plan.source), Catalog.of(plan.source) == nil {
+            report.caughtUp = try LogCatchUp.run(environment, wal: plan.source + "/member/wal")
         }
         try finish(environment, &report)
         return report
@@ -110,36 +106,9 @@ package struct Restore {
     /// Restores a moment of an archive that is chosen already. The directory must have no log and no state.
     package func run(along route: Route) throws(TransferError) -> RestoreReport {
         var report = RestoreReport()
-        let environment = try fittingVolume { (restore) throws(TransferError) in
-            try restore.replay(route, &report)
-        }
+        let environment = try replay(route, &report)
         try finish(environment, &report)
         return report
-    }
-
-    /// Has `write` make the database, and once more with compression if plain values do not fit. A backup
-    /// does not say whether its volume was sized for compressed ones, nor an archive how large it gets.
-    private func fittingVolume(
-        _ write: (Restore) throws(TransferError) -> Environment
-    ) throws(TransferError) -> Environment {
-        guard plan.compression == nil else { return try write(self) }
-        do throws(TransferError) {
-            let environment = try write(self)
-            if !crowdsVolume(environment.sizeOnDisk) { return environment }
-        } catch {
-            guard error.isDatabaseFull else { throw error }
-        }
-        unsafe unlink(plan.database)
-        var compressing = plan
-        compressing.compression = ValueCompression()
-        return try write(Restore(compressing, progress: progress))
-    }
-
-    /// Whether a database that is worth compressing has left no room for its snapshot and two segments.
-    private func crowdsVolume(_ size: PackedSize) -> Bool {
-        let segment = PackedSize(plan.logOptions.segmentSize)
-        let free = PackedSize(SystemDisk().freeBytes(at: plan.snapshots) ?? .max)
-        return size > segment / 4 && free < size / 2 + segment * 2
     }
 
     private func finish(_ environment: Environment, _ report: inout RestoreReport) throws(TransferError) {
@@ -147,7 +116,6 @@ package struct Restore {
         let position = try writeIdentity(environment)
         let keyspace = try onKeyspace { () throws(MVCCError) in try Keyspace(environment: environment) }
         (report.revision, report.compactedRevision) = (keyspace.currentRevision, keyspace.compactedRevision)
-        report.isCompressed = environment.hasCompressedValues
         try writeSnapshot(environment, position)
         report.clusterID = clusterID(of: plan.members.map(\.id))
         try writeLog(position, in: term, clusterID: report.clusterID)
@@ -310,15 +278,6 @@ package struct Restore {
             try log.close()
         } catch {
             throw .journal(error)
-        }
-    }
-}
-
-extension TransferError {
-    fileprivate var isDatabaseFull: Bool {
-        switch self {
-        case .backend(.full), .keyspace(.backend(.full)): true
-        default: false
         }
     }
 }

@@ -10,8 +10,6 @@ extension Examination {
     private static let filesMax = 0.8
     /// A short burst slows writes down for a smaller share of the last minute.
     private static let slowedShareMax = 0.25
-    /// Compression that saves less is not worth its processor time.
-    private static let savedShareMin = 0.33
     /// Fewer entries behind is the usual delay.
     private static let entriesBehindMax: UInt64 = 5000
     private static let daysLeftMin = 30.0
@@ -102,7 +100,6 @@ extension Examination {
             let text =
                 "has a volume that is \(goNumber((missing / 1e6).rounded(.up))) MB too small for its "
                 + "database, its snapshots and the WAL. Enlarge it, or keep less data or history"
-                + compressionAdvice
             findings.append(.warning(name, text, next: "df -h  # on the machine of \(name)"))
         }
         return findings
@@ -121,17 +118,9 @@ extension Examination {
         guard let delay = delays.first else { return [] }
         return [
             .warning(
-                name, "has a slow disk: \(delay)" + compressionAdvice,
+                name, "has a slow disk: \(delay)",
                 next: "iostat -x 1 5  # on the machine of \(name)")
         ]
-    }
-
-    /// A further sentence for a finding about the disk or the memory; empty unless the values shrink.
-    private var compressionAdvice: String {
-        guard let share = metrics.value("etcd_disk_backend_compressible_ratio"), share >= Self.savedShareMin
-        else { return "" }
-        return ". With --storage-compression=lz4 it would write and store about "
-            + "\(Int(min(share, 1) * 100)) % less"
     }
 
     /// The bytes of the database file that hold data. The two sizes of etcd count values as uncompressed.
@@ -149,7 +138,6 @@ extension Examination {
         let text =
             "has a database of \(Int(size) >> 20) MiB and memory for about \(Int(room) >> 20) MiB of it, "
             + "so reads wait for the disk. Give it more memory, or keep less data or history"
-            + compressionAdvice
         return [.warning(name, text, next: etcdctl("top", at: endpoint))]
     }
 
@@ -159,7 +147,7 @@ extension Examination {
         }
         let text =
             "gets more writes than its disk and processors can sustain, and has slowed them down for "
-            + "\(Int(min(share, 1) * 100)) % of the last minute" + compressionAdvice
+            + "\(Int(min(share, 1) * 100)) % of the last minute"
         return [.warning(name, text, next: etcdctl("top", at: endpoint))]
     }
 

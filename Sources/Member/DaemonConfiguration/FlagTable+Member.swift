@@ -44,7 +44,7 @@ extension FlagTable {
             "Defragment when half of the database is free, and disarm NOSPACE when all members have room."),
         Flag(
             "storage-compression", .string(\.configuration.storage.compression),
-            "Compress what this member writes to its database and WAL: none or lz4."),
+            "Compress what this member writes to its database and WAL: lz4 or none."),
         Flag(
             "backend-bbolt-freelist-type", .string(\.configuration.storage.freelistType),
             "How bbolt lists its free pages.", experimental: true, idle: "the database is not bbolt"),

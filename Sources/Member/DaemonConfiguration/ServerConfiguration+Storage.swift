@@ -19,9 +19,9 @@ extension ServerConfiguration {
         package var bootstrapDefragThresholdMegabytes: UInt = 0
         /// `--reclaim-space`.
         package var reclaimsSpace = false
-        /// `--storage-compression`: none or lz4.
-        package var compression = "none"
-        package var isCompressing: Bool { compression == "lz4" }
+        /// `--storage-compression`: lz4 or none.
+        package var compression = "lz4"
+        package var isCompressing: Bool { compression != "none" }
 
         package static let defaultQuotaBytes = 2 << 30
         package static let defaultBatchLimit = 10_000

@@ -40,7 +40,8 @@ extension SizeDistribution: ExpressibleByArgument {
     @Sendable static func read(_ text: String) throws -> SizeDistribution {
         guard let sizes = SizeDistribution(text) else {
             throw ValidationError(
-                "give N, uniform:A-B, exponential:MEAN or list:AxW,…, none above \(sizeMax) bytes")
+                "give N, uniform:A-B, exponential:MEAN, list:AxW,… or kubernetes, none above \(sizeMax) bytes"
+            )
         }
         return sizes
     }

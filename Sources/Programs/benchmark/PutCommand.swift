@@ -11,7 +11,8 @@ struct KeyOptions: ParsableArguments {
     var keySize = SizeDistribution.fixed(8)
     @Option(
         name: .customLong("val-size"), parsing: .unconditional,
-        help: "Bytes of a value, like --key-size (default: 8).", transform: SizeDistribution.read)
+        help: "Bytes of a value, like --key-size, or kubernetes: its mix of sizes (default: 8).",
+        transform: SizeDistribution.read)
     var valSize = SizeDistribution.fixed(8)
     @OptionGroup var bytes: ContentOptions
     @Option(

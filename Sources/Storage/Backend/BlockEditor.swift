@@ -26,6 +26,11 @@ import CPlatform
     private var floor = unsafe UnsafeRawBufferPointer.empty
     private var bound = unsafe UnsafeRawBufferPointer.empty
     private var arena = Arena()
+    /// Whether the run has a value that fails its checksum. It stays plain then, because a seal would vouch
+    /// for that value.
+    private var hasDamage = false
+    /// Its buffers serve all runs.
+    private var compressor: BlockCompressor?
     private var writtenSinceYield = 0
 
     /// Records after which other threads may run: some 100 us.
@@ -54,12 +59,16 @@ import CPlatform
     /// Applies the first edits, as far as they concern blocks that follow each other.
     private mutating func rewriteRun(_ edits: inout Edits) throws(BackendError) {
         unsafe records.removeAll(keepingCapacity: true)
-        (arena, compression) = (Arena(), setting)
+        (arena, compression, hasDamage) = (Arena(), setting, false)
         if let first = try unsafe block(from: edits[edits.startIndex].key) {
+            if let kept = unsafe Self.keptRecords(of: first, under: edits) {
+                return try unsafe thin(first, to: kept, &edits)
+            }
             unsafe floor = arena.copy(first.floor)
             unsafe bound = floor
             while unsafe !edits.isEmpty, arena.size < Self.runSizeMax, let next = try unsafe blockAbove(),
-                unsafe next.covers(edits[edits.startIndex].key)
+                unsafe next.covers(edits[edits.startIndex].key),
+                unsafe Self.keptRecords(of: next, under: edits) == nil
             {
                 try unsafe take(next, &edits)
             }
@@ -75,6 +84,37 @@ import CPlatform
         try write()
     }
 
+    /// The records that the edits leave of a compressed block; nil unless they only delete, and these records
+    /// need not be compressed anew.
+    private static func keptRecords(of block: Block, under edits: Edits) -> [Int]? {
+        guard unsafe block.isCompressed else { return nil }
+        var (kept, rest) = unsafe ([Int](), edits.prefix { unsafe $0.key.order(to: block.bound) <= 0 })
+        guard unsafe rest.allSatisfy({ unsafe $0.value == nil }) else { return nil }
+        for index in unsafe 0..<block.count {
+            let key = unsafe block.key(index)
+            unsafe rest = rest.drop { unsafe $0.key.order(to: key) < 0 }
+            if unsafe rest.first?.key.order(to: key) != 0 { kept.append(index) }
+        }
+        return unsafe BlockCompressor.mayKeep(kept, of: block) ? kept : nil
+    }
+
+    /// Writes a block again with only these of its records, and takes the edits that it covers.
+    private mutating func thin(_ block: Block, to kept: [Int], _ edits: inout Edits) throws(BackendError) {
+        unsafe edits = edits.drop { unsafe $0.key.order(to: block.bound) <= 0 }
+        for index in unsafe 0..<block.count where !kept.contains(index) { unsafe remove(index, of: block) }
+        unsafe records = kept.map { unsafe copy(block[$0]) }
+        let plainSizes = kept.map { unsafe block.plainSize(ofValue: $0) }
+        unsafe (floor, bound) = (arena.copy(block.floor), arena.copy(block.bound))
+        try unsafe delete(block, under: bound)
+        try unsafe store(records[...], plainSizes: plainSizes, floor: floor, bound: bound)
+    }
+
+    private mutating func remove(_ index: Int, of block: Block) {
+        let (record, size) = unsafe (block[index], block.plainSize(ofValue: index))
+        unsafe ledger[.key].remove(record.checksum)
+        unsafe removed.append(.init(key: Array(record.key), valueSize: size, checksum: record.checksum))
+    }
+
     /// The last block stays as it is if it would end there in any case.
     private func isContinued(_ last: Block) -> Bool {
         if unsafe last.isCompressed { return unsafe compression != nil && BlockCompressor.isUnfinished(last) }
@@ -83,7 +123,7 @@ import CPlatform
         return unsafe Packing.firstCount(of: (Self.shares(of: last) + shares)[...]) != last.count
     }
 
-    private var isCompressible: Bool { unsafe compression?.covers(anyOf: records) ?? false }
+    private var isCompressible: Bool { unsafe !hasDamage && compression?.covers(anyOf: records) == true }
 
     /// Keeps blocks from which records were deleted from getting ever emptier.
     private mutating func joinNeighbours() throws(BackendError) {
@@ -144,10 +184,7 @@ import CPlatform
                 unsafe add(edits.removeFirst())
             }
             if isReplaced {
-                unsafe ledger[.key].remove(record.checksum)
-                let size = unsafe block.plainSize(ofValue: index)
-                unsafe removed.append(
-                    .init(key: Array(record.key), valueSize: size, checksum: record.checksum))
+                unsafe remove(index, of: block)
             } else {
                 try unsafe records.append(copy(index, of: block, expander))
             }
@@ -196,53 +233,69 @@ import CPlatform
         ledger[.key].add(checksum)
     }
 
-    private func copy(_ index: Int, of block: Block, _ expander: ValueExpander?) throws(BackendError)
+    private mutating func copy(_ index: Int, of block: Block, _ expander: ValueExpander?) throws(BackendError)
         -> StoredRecord
     {
-        let stored = unsafe block[index]
-        var value = unsafe stored.value
-        if let plain = unsafe expander?.record(index, of: block) {
-            unsafe value = plain.value
-        } else if let expander {
+        var record = unsafe block[index]
+        if let plain = unsafe expander?.soundRecord(index, of: block) { return unsafe copy(plain) }
+        if let expander {
             // A damaged value that cannot be expanded must not keep its neighbours from being deleted.
-            unsafe value = try expander.hold(tree.generation.damagedValue(index, of: block, accepts: true))
+            let likely = try unsafe expander.hold(
+                tree.generation.damagedValue(index, of: block, accepts: true))
+            unsafe record = StoredRecord(key: record.key, value: likely, checksum: record.checksum)
         }
-        return unsafe StoredRecord(
-            key: arena.copy(stored.key), value: arena.copy(value), checksum: stored.checksum)
+        if unsafe !record.isSound(in: .key) { hasDamage = true }
+        return unsafe copy(record)
+    }
+
+    private func copy(_ record: StoredRecord) -> StoredRecord {
+        unsafe StoredRecord(
+            key: arena.copy(record.key), value: arena.copy(record.value), checksum: record.checksum)
     }
 
     /// Writes the run as blocks; as one without records if it has none.
     private mutating func write() throws(BackendError) {
-        let (shares, isAppending) = unsafe (shares, isLast(bound))
-        let compressor = isCompressible ? compression.map(BlockCompressor.init) : nil
+        let (shares, isCompressible) = (shares, isCompressible)
+        if isCompressible, compressor == nil { compressor = compression.map(BlockCompressor.init) }
         var (start, floor) = unsafe (0, floor)
         // Records are tried only once, even if they then make several plain blocks.
-        var tried = 0
+        var (tried, failures) = (0, 0)
         repeat {
             var draft: BlockCompressor?
-            if let compressor, start >= tried {
+            if isCompressible, let compressor, start >= tried {
                 unsafe compressor.draft(records[start...], floorSize: floor.count)
-                tried = start + compressor.plainSizes.count
                 if compressor.isWorthwhile { draft = compressor }
+                failures = draft == nil ? failures + 1 : 0
+                // Where nothing shrinks, as among encrypted values, ever more records are passed over.
+                tried = start + compressor.plainSizes.count * (1 + min(failures / 4, 15))
             }
             let end = draft == nil ? start + Packing.firstCount(of: shares[start...]) : tried
             let bound = unsafe end == shares.count ? self.bound : records[end - 1].key
-            let size = draft?.size ?? shares[start..<end].reduce(Block.headerSize + floor.count, +)
-            largestBlock = max(largestBlock, size)
-            writtenPages += Packing.pages(ofBlock: size)
-            let target = try unsafe tree.reserve(size, under: bound, isAppending: isAppending)
             let stored = unsafe draft?.records[...] ?? records[start..<end]
-            unsafe Block.write(stored, floor: floor, bound: bound, plainSizes: draft?.plainSizes, to: target)
-            ledger.savedSize += draft?.savedSize ?? 0
-            if draft != nil {
-                padding += unsafe Block(UnsafeRawBufferPointer(target), bound: bound)?.padding ?? 0
-            }
-            writtenSinceYield += end - start
-            if writtenSinceYield >= Self.yieldRecords {
-                writtenSinceYield = 0
-                platform_thread_yield()
-            }
+            try unsafe store(stored, plainSizes: draft?.plainSizes, floor: floor, bound: bound)
             unsafe (start, floor) = (end, bound)
         } while start < shares.count
+    }
+
+    /// Writes one block of the run, which is a compressed one if it has `plainSizes`.
+    private mutating func store(
+        _ stored: ArraySlice<StoredRecord>, plainSizes: [Int]?, floor: UnsafeRawBufferPointer,
+        bound: UnsafeRawBufferPointer
+    ) throws(BackendError) {
+        let headSize = Block.headerSize + floor.count + (plainSizes?.count ?? 0) * Block.sealSize
+        let size = unsafe stored.reduce(headSize) { unsafe $0 + Block.share(of: $1) }
+        largestBlock = max(largestBlock, size)
+        writtenPages += Packing.pages(ofBlock: size)
+        let target = try unsafe tree.reserve(size, under: bound, isAppending: isLast(self.bound))
+        unsafe Block.write(stored, floor: floor, bound: bound, plainSizes: plainSizes, to: target)
+        if plainSizes != nil, let block = unsafe Block(UnsafeRawBufferPointer(target), bound: bound) {
+            ledger.savedSize += unsafe block.savedSize
+            padding += unsafe block.padding
+        }
+        writtenSinceYield += unsafe stored.count
+        if writtenSinceYield >= Self.yieldRecords {
+            writtenSinceYield = 0
+            platform_thread_yield()
+        }
     }
 }

@@ -24,6 +24,8 @@ import Pacing
     /// Set by a caller that has to get past a `DamagedRecord`, and gives its value to no client. It then gets
     /// the likely value, if the environment tolerates such records.
     package var acceptsDamage = false
+    /// Set by a caller that needs only `ValueDepth.head`. `valueSize` then tells the size of the whole value.
+    package var readsHeads = false
 
     /// A cursor of a read transaction, standing nowhere.
     package init(_ transaction: borrowing ReadTransaction, _ bucket: Bucket) throws(BackendError) {
@@ -81,7 +83,7 @@ import Pacing
     }
 
     /// The plain size of the value of the record that was returned last.
-    func valueSize(of record: StoredRecord) -> Int {
+    package func valueSize(of record: StoredRecord) -> Int {
         unsafe block?.plainSize(ofValue: index) ?? record.value.count
     }
 
@@ -200,13 +202,20 @@ import Pacing
         if unsafe block.hasCompressedValue(index) { return try unsafe expandedRecord(of: block) }
         let record = unsafe block[index]
         guard unsafe record.isSound(in: .key) else { return try unsafe damagedRecord(of: block) }
-        return unsafe record
+        return unsafe readsHeads ? record.head(ofPlainSize: record.value.count) ?? record : record
     }
 
     @inline(never) private mutating func expandedRecord(of block: Block) throws(BackendError) -> StoredRecord
     {
         if expander == nil { expander = ValueExpander() }
-        guard let record = unsafe expander?.record(index, of: block), unsafe record.isSound(in: .key) else {
+        // The record's checksum needs the whole value. Head and seal of the block vouch for a part.
+        if readsHeads, isHeadVerified,
+            let part = unsafe expander?.record(index, of: block, limit: StoredRecord.headSize),
+            let head = unsafe part.head(ofPlainSize: block.plainSize(ofValue: index))
+        {
+            return unsafe head
+        }
+        guard let record = unsafe expander?.soundRecord(index, of: block) else {
             return try unsafe damagedRecord(of: block)
         }
         return unsafe record

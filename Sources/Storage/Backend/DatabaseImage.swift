@@ -16,8 +16,9 @@ extension ReadTransaction: DatabaseView {}
 /// 40 bytes for each lease. One thread at a time may use it.
 package final class DatabaseImage: DatabaseView {
     package private(set) var records: HeldRecords
-    /// While this is true, a walk of bucket `key` releases what it has passed, and so cannot be repeated.
-    package var isLastWalk = true
+    /// While this is true, a walk of bucket `key` gives zeros of the right size for each value, and can be
+    /// repeated. Otherwise it releases what it has passed.
+    package var isMeasuring = false
     package let environment: Environment
     private var copies: [Bucket: RecordCopies] = [:]
 
@@ -50,10 +51,14 @@ package final class DatabaseImage: DatabaseView {
     ) throws(BackendError) {
         if let copied = copies[bucket] {
             _ = copied.forEach { key, value, _, _ in body(key, value) }
-        } else {
-            try records.forEach(releasing: isLastWalk ? .all : .nothing) { key, value, _, _ in
-                body(key, value)
+        } else if isMeasuring {
+            var zeros: [UInt8] = []
+            try records.forEach(depth: .none, releasing: .nothing) { key, _, size, _ in
+                if zeros.count < size { zeros = Array(repeating: 0, count: 2 * size) }
+                return unsafe body(key, zeros.span.bytes.extracting(first: size))
             }
+        } else {
+            try records.forEach(releasing: .all) { key, value, _, _ in body(key, value) }
         }
     }
 

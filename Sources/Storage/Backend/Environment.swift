@@ -35,7 +35,6 @@ package final class Environment: Sendable {
     package let cache = PageCache()
     package let holds = RecordHolds()
     package let removed = RemovedRecords()
-    package let trial = CompressionTrial()
     /// What the opening has found, until it is taken.
     private let indexFile = Mutex<IndexFile?>(nil)
     /// Only the write transaction uses it.
@@ -194,6 +193,9 @@ package final class Environment: Sendable {
         let saved = savedBytes.load(ordering: .relaxed)
         return saved == 0 ? 0 : saved + max(paddingBytes.load(ordering: .relaxed), 0)
     }
+
+    /// The share of `sizeInUse` that compression saves.
+    package var savedShare: Double { Double(savedSize) / Double(max(sizeInUse.bytes, 1)) }
 
     /// The size that the file would have with plain values. Clients are told this and `sizeInUse`.
     package var totalSize: PlainSize { PlainSize(sizeOnDisk.bytes + savedSize) }

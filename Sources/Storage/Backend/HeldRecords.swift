@@ -66,22 +66,21 @@ package final class HeldRecords {
         environment.holds.narrow(hold, above: key, through: end)
     }
 
-    /// Calls `body` with each record whose key is above `floor`. Without `hasValues` it gets empty values,
-    /// and the walk reads hardly any.
+    /// Calls `body` with each record whose key is above `floor`, and with that `depth` of its value.
     ///
     /// The chain of blocks shows a missing record in any walk. A walk from the beginning is also compared
     /// with the totals of the bucket; after another the caller does that, with `count` and `checksumSum`.
     package func forEach(
-        above floor: [UInt8]? = nil, hasValues: Bool = true, releasing release: Release, _ body: Visitor
+        above floor: [UInt8]? = nil, depth: ValueDepth = .whole, releasing release: Release, _ body: Visitor
     ) throws(BackendError) {
         var place = floor ?? []
         invariant(!place.lexicographicallyPrecedes(released), "A walk asks for records that were released.")
-        var copies = RecordCopies(hasValues: hasValues)
+        var copies = RecordCopies()
         var found = Ledger.Totals()
         while place.lexicographicallyPrecedes(end) {
             copies.removeAll()
             let transaction = try read()
-            try copy(above: place, in: transaction, hasValues: hasValues, into: &copies, &found)
+            try copy(above: place, in: transaction, depth: depth, into: &copies, &found)
             keepIfShared(transaction)
             // The last record is held, so it cannot be missing from a sound file.
             guard copies.count > 0 else { throw environment.watch.report(offset: 0) }
@@ -106,19 +105,21 @@ package final class HeldRecords {
     }
 
     private func copy(
-        above place: [UInt8], in transaction: borrowing ReadTransaction, hasValues: Bool,
+        above place: [UInt8], in transaction: borrowing ReadTransaction, depth: ValueDepth,
         into copies: inout RecordCopies, _ found: inout Ledger.Totals
     ) throws(BackendError) {
         // No key lies between the place and this one.
         let first = place + [0]
+        let hasValues = depth != .none
         var prefetch = WalkPrefetch(hasValues: hasValues)
         unsafe first.withUnsafeBytes { unsafe prefetch.reached($0, in: transaction) }
         var cursor = try Cursor(transaction, .key)
+        cursor.readsHeads = depth != .whole
         var next = try unsafe first.withBuffer { (key) throws(BackendError) in try unsafe cursor.seek(key) }
         while let record = unsafe next {
             let order = unsafe end.withUnsafeBytes { unsafe record.key.order(to: $0) }
             if order > 0 { break }
-            unsafe copies.append(record, valueSize: cursor.valueSize(of: record))
+            unsafe copies.append(record, valueSize: cursor.valueSize(of: record), hasValue: hasValues)
             unsafe found.add(record.checksum)
             if order == 0 || copies.size >= Self.portion.size || copies.count >= Self.portion.count { break }
             unsafe prefetch.reached(record.key, in: transaction)

@@ -143,7 +143,7 @@ extension PageScan {
         var (sound, damaged) = ([([UInt8], [UInt8])](), [DamagedRecord]())
         for index in unsafe 0..<block.count {
             let key = unsafe Array(block.key(index))
-            if let record = unsafe expander.record(index, of: block), unsafe record.isSound(in: .key) {
+            if let record = unsafe expander.soundRecord(index, of: block) {
                 sound.append((key, unsafe Array(record.value)))
             } else {
                 damaged.append(

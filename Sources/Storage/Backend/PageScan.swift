@@ -119,7 +119,7 @@ package struct PageScan: ~Copyable {
             let expander = ValueExpander()
             var isSound = true
             for index in unsafe 0..<block.count {
-                guard let record = unsafe expander.record(index, of: block), unsafe record.isSound(in: .key)
+                guard let record = unsafe expander.soundRecord(index, of: block)
                 else {
                     isSound = false
                     continue

@@ -2,28 +2,29 @@
 struct RecordCopies {
     private struct Slot {
         let keySize: UInt32
+        /// Of a value only the beginning, or nothing, may be copied.
+        let copiedSize: UInt32
         let valueSize: UInt32
         let checksum: UInt32
     }
 
-    /// Without values, only their sizes are kept.
-    private let hasValues: Bool
     private var slots: [Slot] = []
     private var bytes: [UInt8] = []
     private var lastKeyPlace = 0..<0
-
-    init(hasValues: Bool = true) { self.hasValues = hasValues }
 
     var count: Int { slots.count }
     var size: Int { bytes.count }
     var lastKey: [UInt8] { Array(bytes[lastKeyPlace]) }
 
-    mutating func append(_ record: StoredRecord, valueSize: Int) {
-        let (key, value, checksum) = unsafe (record.key, record.value, record.checksum)
-        slots.append(Slot(keySize: UInt32(key.count), valueSize: UInt32(valueSize), checksum: checksum))
+    mutating func append(_ record: StoredRecord, valueSize: Int, hasValue: Bool = true) {
+        let (key, value, checksum) = unsafe (record.key, hasValue ? record.value : .empty, record.checksum)
+        slots.append(
+            Slot(
+                keySize: UInt32(key.count), copiedSize: UInt32(value.count), valueSize: UInt32(valueSize),
+                checksum: checksum))
         lastKeyPlace = bytes.count..<(bytes.count + key.count)
         unsafe bytes.append(contentsOf: key)
-        if hasValues { unsafe bytes.append(contentsOf: value) }
+        unsafe bytes.append(contentsOf: value)
     }
 
     mutating func removeAll() {
@@ -40,7 +41,7 @@ struct RecordCopies {
             var start = 0
             for slot in slots {
                 let middle = start + Int(slot.keySize)
-                let end = hasValues ? middle + Int(slot.valueSize) : middle
+                let end = middle + Int(slot.copiedSize)
                 let (key, value) = (start..<middle, middle..<end)
                 guard body(all.extracting(key), all.extracting(value), Int(slot.valueSize), slot.checksum)
                 else { return false }

@@ -113,7 +113,6 @@ import Synchronization
         guard let before = ledger else {
             fatalError("The keys of a database of format 1 were to be changed.")
         }
-        if environment.compression == nil { environment.trial.note(edits) }
         var editor = BlockEditor(try tree(.key), ledger: before, compression: environment.compression)
         try editor.apply(edits)
         ledger = editor.ledger

@@ -12,12 +12,7 @@ extension DurableLog {
     /// Nothing is changed unless all segments fit, and the space of so many stays free afterwards.
     package mutating func expand(leavingSegments count: Int = 0) throws(JournalError) {
         let reserve = PackedSize(options.segmentSize) * count
-        var (names, growth, largest) = ([SegmentName](), PackedSize(0), PackedSize(0))
-        for name in try Self.segmentNames(in: directory, disk: disk) {
-            guard let (packed, plain) = try sizesIfCompressed(name) else { continue }
-            names.append(name)
-            (growth, largest) = (growth + PackedSize(plain.bytes) - packed, max(largest, packed))
-        }
+        let (names, growth, largest) = try expansion()
         if names.isEmpty { return }
         if let free = disk.freeBytes(at: directory), PackedSize(free) < growth + max(largest, reserve) {
             throw .disk(DiskError(.write, path: directory, errno: ENOSPC))
@@ -25,6 +20,25 @@ extension DurableLog {
         // The mark and the stale sectors concern only the last segment, so that one is left plain.
         if names.last == segments.last?.name { try write(synced: true, endsSegment: true) }
         for name in names { try expand(name) }
+    }
+
+    /// The free bytes that `expand` needs.
+    package func roomToExpand() throws(JournalError) -> PackedSize {
+        let (_, growth, largest) = try expansion()
+        return growth + largest
+    }
+
+    /// The compressed segments, the bytes that they would gain, and the size of the largest.
+    private func expansion() throws(JournalError) -> (
+        names: [SegmentName], growth: PackedSize, largest: PackedSize
+    ) {
+        var (names, growth, largest) = ([SegmentName](), PackedSize(0), PackedSize(0))
+        for name in try Self.segmentNames(in: directory, disk: disk) {
+            guard let (packed, plain) = try sizesIfCompressed(name) else { continue }
+            names.append(name)
+            (growth, largest) = (growth + PackedSize(plain.bytes) - packed, max(largest, packed))
+        }
+        return (names, growth, largest)
     }
 
     /// Whether the compressed segments would be larger than so many usual ones.

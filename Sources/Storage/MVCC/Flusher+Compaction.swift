@@ -191,6 +191,7 @@ extension Flusher {
         let transaction = try keyspace.environment.read(.vital)
         var cursor = try Cursor(transaction, .key)
         cursor.acceptsDamage = true
+        cursor.readsHeads = true
         var keys: [[UInt8]] = []
         keys.reserveCapacity(items.count)
         var deleted: [DeletedRecord] = []
@@ -208,15 +209,17 @@ extension Flusher {
             let key = item.key
             let found = unsafe try key.withBytes { (key) throws(BackendError) in try unsafe cursor.seek(key) }
             // A record that does not exist need not be deleted.
-            guard let record = unsafe found, unsafe RevisionKey(record.key)?.revision == key.revision,
-                let head = unsafe RecordHead(record.value)
-            else { continue }
+            guard let stored = unsafe found, unsafe RevisionKey(stored.key)?.revision == key.revision else {
+                continue
+            }
+            let record = unsafe HashedRecord(
+                key: key, start: stored.value, size: cursor.valueSize(of: stored), checksum: stored.checksum)
+            guard let head = unsafe record.head else { continue }
             unsafe scan.pages.add(
-                at: UInt(bitPattern: record.key.baseAddress), size: record.value.count,
-                stored: cursor.storedSizes)
+                at: UInt(bitPattern: stored.key.baseAddress), size: record.size, stored: cursor.storedSizes)
             // One pruning removes all superseded revisions of a key.
             if unsafe keys.last?.elementsEqual(head.key) != true { unsafe keys.append(Array(head.key)) }
-            unsafe deleted.append(DeletedRecord(key, record.value))
+            unsafe deleted.append(DeletedRecord(record))
         }
         keyspace.hashes.withLock { $0.add(deleted) }
         return (keys, count)

@@ -46,10 +46,10 @@ struct KeyHash {
         value = crc32c(0, Array("key".utf8))
     }
 
-    mutating func feed(_ key: RevisionKey, _ record: UnsafeRawBufferPointer, isKept: Bool) {
-        guard rule.includes(key, isKept: isKept) else { return }
-        value = unsafe key.withEtcdBytes { unsafe crc32c(value, $0) }
-        value = unsafe crc32c(value, record)
+    mutating func feed(_ record: HashedRecord, isKept: Bool) {
+        if unsafe rule.includes(record.key, isKept: isKept) {
+            value = unsafe record.etcdChecksum(after: value)
+        }
     }
 
     /// Adds a deleted record, without asking the rule.
@@ -59,12 +59,12 @@ struct KeyHash {
 }
 
 extension DeletedRecord {
-    init(_ key: RevisionKey, _ record: UnsafeRawBufferPointer) {
+    init(_ record: HashedRecord) {
+        let key = unsafe record.key
         main = key.revision.main
         subFlags = UInt32(key.revision.sub) | (key.isTombstone ? Payload.tombstone : 0)
-        (checksum, size) = unsafe key.withEtcdBytes { name in
-            unsafe (crc32c(crc32c(0, name), record), UInt32(name.count + record.count))
-        }
+        checksum = unsafe record.etcdChecksum(after: 0)
+        size = unsafe key.withEtcdBytes { unsafe UInt32($0.count + record.size) }
     }
 }
 
@@ -72,7 +72,7 @@ func crc32c(_ value: UInt32, _ bytes: [UInt8]) -> UInt32 {
     unsafe bytes.withUnsafeBytes { unsafe crc32c(value, $0) }
 }
 
-private func crc32c(_ value: UInt32, _ bytes: UnsafeRawBufferPointer) -> UInt32 {
+func crc32c(_ value: UInt32, _ bytes: UnsafeRawBufferPointer) -> UInt32 {
     guard let base = bytes.baseAddress else { return value }
     return unsafe platform_crc32c(value, base, bytes.count)
 }
@@ -123,29 +123,26 @@ extension Keyspace {
         var deleted = deleted[...]
         var damage: MVCCError? = nil
         let blank = lock.read { blankRevisions.last }
-        try view.forEach(through: rule.revision) { revision, isTombstone, record in
+        try unsafe view.forEach(through: rule.revision) { record in
+            let (key, revision) = unsafe (record.key, record.key.revision)
             while let first = deleted.first, first.revision < revision {
                 hash.feed(first)
                 deleted.removeFirst()
             }
             var isKept = deleted.first?.revision == revision
             if isKept { deleted.removeFirst() }
-            let key = RevisionKey(revision, isTombstone: isTombstone)
-            // The buffer does not leave the closure.
-            return unsafe record.withUnsafeBytes { record in
-                if unsafe record.isEmpty {
-                    isKept = revision.main == blank
-                } else if !isKept, rule.asksForKept(key), !isTombstone {
-                    guard let head = unsafe RecordHead(record) else {
-                        damage = .damagedRecord(revision)
-                        return false
-                    }
-                    let newest = lock.read { unsafe index.newest(head.key, at: rule.keptAt) }
-                    isKept = newest?.revision == revision
+            if unsafe record.size == 0 {
+                isKept = revision.main == blank
+            } else if !isKept, rule.asksForKept(key), !key.isTombstone {
+                guard let head = unsafe record.head else {
+                    damage = .damagedRecord(revision)
+                    return false
                 }
-                unsafe hash.feed(key, record, isKept: isKept)
-                return true
+                let newest = lock.read { unsafe index.newest(head.key, at: rule.keptAt) }
+                isKept = newest?.revision == revision
             }
+            unsafe hash.feed(record, isKept: isKept)
+            return true
         }
         if let damage { throw damage }
         for record in deleted { hash.feed(record) }

@@ -12,13 +12,13 @@ struct LongView {
         do throws(BackendError) { try records.open() } catch { throw .backend(error) }
     }
 
-    /// Calls `body` with each revision up to `last`, whether it is a tombstone, and its record, until it
-    /// returns false.
-    func forEach(through last: Int64, _ body: (Revision, Bool, borrowing RawSpan) -> Bool) throws(MVCCError) {
+    /// Calls `body` with each record up to the revision `last`, until it returns false. Its bytes end with
+    /// the call.
+    func forEach(through last: Int64, _ body: (HashedRecord) -> Bool) throws(MVCCError) {
         let bound = min(tail.first ?? Revision(main: .max), Revision(main: last, sub: .max))
         var (reached, isGoing, isDamaged) = (Revision(main: 0), true, false)
         do throws(BackendError) {
-            try records.forEach(releasing: .all) { key, record, _, _ in
+            try records.forEach(depth: .head, releasing: .all) { key, head, size, checksum in
                 // The buffer does not leave the closure.
                 guard let key = unsafe key.withUnsafeBytes({ unsafe RevisionKey($0) }) else {
                     isDamaged = true
@@ -26,7 +26,9 @@ struct LongView {
                 }
                 reached = key.revision
                 guard reached < bound else { return false }
-                isGoing = body(reached, key.isTombstone, record)
+                isGoing = unsafe head.withUnsafeBytes {
+                    unsafe body(HashedRecord(key: key, start: $0, size: size, checksum: checksum))
+                }
                 return isGoing
             }
         } catch {
@@ -36,8 +38,8 @@ struct LongView {
         guard isGoing else { return }
         unsafe tail.forEach(from: Revision(main: 0)) { entry, record in
             guard entry.main <= last else { return false }
-            // The span ends with the call, and the tail holds the chunk.
-            return body(entry.revision, entry.isTombstone, unsafe RawSpan(_unsafeBytes: record))
+            let key = RevisionKey(entry.revision, isTombstone: entry.isTombstone)
+            return unsafe body(HashedRecord(key: key, start: record, size: record.count, checksum: 0))
         }
     }
 }

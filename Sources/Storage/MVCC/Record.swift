@@ -92,8 +92,8 @@ struct RecordFields {
     }
 
     /// Reads the fields without copying; nil when the bytes are no KeyValue with a key. `key` points into
-    /// `record`.
-    init?(_ record: UnsafeRawBufferPointer) {
+    /// `record`. With a `size` above its own, `record` is the `ValueDepth.head` of a KeyValue of that size.
+    init?(_ record: UnsafeRawBufferPointer, size: Int = 0) {
         // The span ends with this initializer; ranges the cursor gives lie inside the record.
         let span = unsafe RawSpan(_unsafeBytes: record)
         unsafe key = UnsafeRawBufferPointer(start: nil, count: 0)
@@ -108,6 +108,14 @@ struct RecordFields {
                 case (6, .varint(let value)): unsafe hasLease = value != 0
                 default: break
                 }
+                guard size > record.count, unsafe record.dropFirst(cursor.offset).first == 5 << 3 | 2 else {
+                    continue
+                }
+                var start = cursor.offset + 1
+                let valueSize = try WireCursor.varint(in: span, at: &start)
+                // Nothing but a lease follows the value.
+                unsafe hasLease = valueSize < size - start
+                break
             }
         } catch {
             return nil

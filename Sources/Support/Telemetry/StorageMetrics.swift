@@ -12,7 +12,7 @@ package struct DiskMetrics: Sendable {
     package let databaseBytesInUse: ComputedGauge
     package let databaseFileBytes: ComputedGauge
     package let damagedRecords: ComputedGauge
-    package let compressibleShare: ComputedGauge
+    package let savedShare: ComputedGauge
     package let openReadTransactions: ComputedGauge
     package let databaseReads: Counter
     package let databaseReadBytes: Counter
@@ -54,9 +54,9 @@ package struct DiskMetrics: Sendable {
             "etcd_mvcc_db_file_size_in_bytes", "Size of the database file, after --storage-compression.")
         damagedRecords = r.computed(
             "etcd_disk_damaged_records", "Damaged records in the database that the member could not repair.")
-        compressibleShare = r.computed(
+        savedShare = r.computed(
             "etcd_disk_backend_compressible_ratio",
-            "Share of the recent values' bytes that --storage-compression would save; 0 while it is on.")
+            "Share of the database's bytes in use that --storage-compression saves.")
         openReadTransactions = r.computed(
             "etcd_mvcc_db_open_read_transactions", "Read transactions that are open.")
         databaseReads = r.counter(

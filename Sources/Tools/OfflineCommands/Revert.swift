@@ -37,6 +37,9 @@ struct Revert: ParsableCommand {
             reversion.quota =
                 quota == 0 ? UInt64(ServerConfiguration.Storage.defaultQuotaBytes) : UInt64(quota)
         }
+        if !common.quiet {
+            reversion.tellRoom = { Terminal.report("This needs \(sizeText($0)) of free space in \($1).") }
+        }
         var bar: ProgressBar?
         let report = try common.waiting(while: Self.isLocked) { () throws(Reversion.Failure) in
             defer { bar?.finish() }

@@ -120,11 +120,6 @@ struct RestoreCommand: ParsableCommand {
             return try Restore(plan, progress: bar.update).run()
         }
         for damage in report.damage { Terminal.report("warning: \(damage)") }
-        if report.isCompressed {
-            Terminal.report(
-                "warning: the volume is too small for plain values, so they were compressed. "
-                    + "Start the member with --storage-compression=lz4")
-        }
         if !common.quiet {
             // Scripts and etcd's own tests wait for the first two words.
             for member in members {

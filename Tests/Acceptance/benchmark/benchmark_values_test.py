@@ -40,3 +40,14 @@ def test_put_writes_the_values_of_its_seed():
         stored = client.kv("Range", message("RangeRequest")(key=b"\0", range_end=b"\0")).kvs
         client.close()
     assert {each.value for each in stored} == set(pieces(values("--seed", "7"), 3840))
+
+
+def test_the_mix_has_the_sizes_of_a_control_plane():
+    with Server(OURS) as server:
+        status, _, errors = run(
+            "benchmark", "put", "--endpoints", server.start().endpoint, "--val-content=kubernetes",
+            "--val-size=kubernetes", "--total=1000", "--clients=8", "--sequential-keys", "--key-space-size=1000")
+        assert status == 0, errors
+        stored = Client(server.endpoint).kv("Range", message("RangeRequest")(key=b"\0", range_end=b"\0")).kvs
+    large = [len(each.value) for each in stored if len(each.value) >= 1024]
+    assert 550 < len(large) < 650 and 4800 < sum(large) / len(large) < 5400

@@ -50,18 +50,16 @@ def test_three_members_are_upgraded_with_snapshots_in_both_directions(tmp_path):
         cluster.put_large_values()
         identities, (first, second, third) = cluster.ids(), cluster.members
         first.swap()
-        assert [each.format() for each in cluster.members] == [3, 1, 1]
+        assert [each.format() for each in cluster.members] == [4, 1, 1]
         cluster.send_snapshot(second, first)
         cluster.send_snapshot(first, second)
         second.swap()
         third.swap()
-        assert [each.format() for each in cluster.members] == [3, 3, 3] and cluster.ids() == identities
+        assert [each.format() for each in cluster.members] == [4, 4, 4] and cluster.ids() == identities
 
 
-@pytest.mark.parametrize(("compression", "data_format"), [("none", 3), ("lz4", 4)])
-def test_members_of_the_previous_release_are_upgraded_and_go_back(tmp_path, compression, data_format):
-    flag = f"--storage-compression={compression}"
-    with UpgradedCluster(tmp_path, os.environ["PREVIOUS_ETCD"], flag) as cluster, under_load(cluster):
+def test_members_of_the_previous_release_are_upgraded_and_go_back(tmp_path):
+    with UpgradedCluster(tmp_path, os.environ["PREVIOUS_ETCD"]) as cluster, under_load(cluster):
         cluster.put_large_values()
         identities, (first, second, _) = cluster.ids(), cluster.members
         for way in (b"there", b"back"):
@@ -77,7 +75,7 @@ def test_members_of_the_previous_release_are_upgraded_and_go_back(tmp_path, comp
             for each in cluster.members:
                 found = cluster.call("KV", "Range", through=each, key=way + b"/", range_end=way + b"0")
                 assert {pair.key: pair.value for pair in found.kvs} == pods
-                assert each.format() == data_format and "rebuilt" not in each.log_text()
+                assert each.format() == 4 and "rebuilt" not in each.log_text()
         assert cluster.ids() == identities
         cluster.assert_equal_hashes()
 
@@ -100,14 +98,14 @@ def test_a_directory_without_a_snapshot_file_goes_to_the_previous_release_and_ba
 
 
 def test_an_earlier_release_refuses_a_compressed_directory_until_it_has_taken_the_way_back():
-    with Server(OURS, "--storage-compression=lz4") as server:
+    with Server(OURS) as server:
         put_many(server.start(), 50, size=10_000)
         server.stop()
         server.binary, server.flags = os.environ["PLAIN_ETCD"], []
         refused(server, "later release")
-        server.binary = OURS
+        server.binary, server.flags = OURS, ["--storage-compression=none"]
         assert server.start().etcdctl("defrag")[0] == 0
         server.stop()
         server.start().stop()
-        server.binary = os.environ["PLAIN_ETCD"]
+        server.binary, server.flags = os.environ["PLAIN_ETCD"], []
         assert count_keys(server.start()) == 50 and "rebuilt" not in server.log_text()

@@ -160,17 +160,19 @@ def test_only_calls_that_need_a_damaged_value_fail(sole, text):
 
 
 def test_a_compaction_gets_past_a_damaged_value_that_is_compressed(sole):
-    sole.flags.append("--storage-compression=lz4")
     client = Client(sole.start().endpoint)
     lease = client.lease("LeaseGrant", message("LeaseGrantRequest")(TTL=1000)).ID
-    values = {b"z%d" % number: os.urandom(40) * 200 for number in range(6)}
+    common = os.urandom(40)
+    values = {b"z%d" % number: os.urandom(40) * 100 + common * 100 for number in range(6)}
     client.kv("Txn", TXN(success=[{"request_put": {"key": key, "value": value, "lease": lease}}
                                   for key, value in values.items()]))
     sole.stop()
     drop_spare(sole)
-    assert len(flip_all(database(sole), values[b"z0"][:40])) < 20
+    assert len(flip_all(database(sole), common[4:36])) < 20
     client = Client(sole.start().endpoint)
     assert '"z0" at revision' in finding(sole, "cannot repair")["text"]
+    # The damaged value is the dictionary of the others.
+    assert client.kv("Range", RANGE(key=b"z1")).kvs[0].value == values[b"z1"]
     client.compact(client.kv("Put", PUT(key=b"z3", value=b"other")).header.revision, physical=True)
     assert client.kv("Range", RANGE(key=b"z5")).kvs[0].value == values[b"z5"]
     client.lease("LeaseRevoke", message("LeaseRevokeRequest")(ID=lease))

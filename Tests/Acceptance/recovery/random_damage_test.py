@@ -83,8 +83,7 @@ class Store:
 def test_no_damage_of_one_member_gives_a_wrong_answer_or_needs_an_operator():
     chance = random.Random(int(os.environ.get("DAMAGE_SEED", "1")))
     cluster = Cluster(*FLAGS)
-    for member in cluster.members[1:]:
-        member.flags.append("--storage-compression=lz4")
+    cluster.members[0].flags.append("--storage-compression=none")
     with cluster:
         store = Store(cluster, chance)
         store.write(cluster.members[0], 40)

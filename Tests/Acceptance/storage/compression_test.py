@@ -1,7 +1,8 @@
-"""--storage-compression: smaller files, which nobody else notices, and the ways back."""
+"""Compression: smaller files, which nobody else notices, and the ways back."""
 
 import contextlib
 import random
+import re
 import shutil
 
 import grpc
@@ -19,7 +20,7 @@ from framework.members.servers import OURS, REAL, Server, eventually
 from framework.migration.moving import minor_version, revert
 from framework.migration.takeovers import database
 
-LZ4 = "--storage-compression=lz4"
+PLAIN = "--storage-compression=none"
 FIELDS = random.Random(0).randbytes(400)
 EVERYTHING = {"key": b"\0", "range_end": b"\0"}
 IN_USE, TOTAL, FILE = (f"etcd_mvcc_db_{each}_in_bytes" for each in ("total_size_in_use", "total_size", "file_size"))
@@ -58,7 +59,7 @@ def restart(server, *flags):
 
 
 def test_clients_get_what_etcd_gives_them():
-    with Server(OURS, LZ4) as ours, Server(REAL) as real:
+    with Server(OURS) as ours, Server(REAL) as real:
         for server in (ours, real):
             fill(server.start(), sizes=[500, 1500, 4000, 10_000, 40_000] * 10 + [200_000, 300_000])
         assert answers(ours) == answers(real)
@@ -71,7 +72,7 @@ def test_clients_get_what_etcd_gives_them():
 
 def test_the_files_shrink_but_sizes_and_quota_count_plain_values():
     quota = "--quota-backend-bytes=5000000"
-    with Server(OURS, quota, LZ4) as small, Server(OURS, quota) as plain:
+    with Server(OURS, quota) as small, Server(OURS, quota, PLAIN) as plain:
         for server in (small, plain):
             fill(server.start())
             eventually(lambda: Metrics(server)[IN_USE] > 3e6)  # noqa: B023
@@ -79,18 +80,18 @@ def test_the_files_shrink_but_sizes_and_quota_count_plain_values():
         assert Metrics(small)[IN_USE] < 1.1 * Metrics(plain)[IN_USE]
         assert Metrics(small)[FILE] == database(small).stat().st_size < 0.4 * Metrics(plain)[FILE]
         assert last_record_end(segments(small)[0]) < 0.3 * last_record_end(segments(plain)[0])
-        assert Metrics(plain)["etcd_disk_backend_compressible_ratio"] > 0.7
+        assert [round(Metrics(each)["etcd_disk_backend_compressible_ratio"], 1) for each in (small, plain)] == [0.7, 0]
         with contextlib.suppress(grpc.RpcError):
             fill(small)
         assert "NOSPACE" in small.etcdctl("alarm", "list")[1]
 
 
 def test_a_sort_by_value_expands_only_a_part_of_the_values_at_a_time():
-    with Server(OURS, LZ4) as server:
+    with Server(OURS) as server:
         puts = ["--total=10000", "--key-space-size=10000", "--sequential-keys", "--val-size=10000", "--clients=50",
                 "--val-content=kubernetes"]
         assert run("benchmark", "--endpoints", server.start().endpoint, "put", *puts)[0] == 0
-        client = Client(restart(server, LZ4).endpoint)
+        client = Client(restart(server).endpoint)
         before = peak_memory(server)
         found = client.kv("Range", message("RangeRequest")(**EVERYTHING, sort_target="VALUE", keys_only=True))
         assert len(found.kvs) == 10_000 and Metrics(server)[FILE] < 30e6
@@ -99,29 +100,29 @@ def test_a_sort_by_value_expands_only_a_part_of_the_values_at_a_time():
 
 
 def test_the_way_there_and_back_needs_only_restarts_and_defragmentations():
-    with Server(OURS) as server:
+    with Server(OURS, PLAIN) as server:
         fill(server.start())
-        fill(restart(server, LZ4), 50)
+        fill(restart(server), 50)
         expected = answers(server)
         assert server.etcdctl("defrag")[0] == 0 and database(server).stat().st_size < 1.4e6
-        assert format_of(restart(server)) == 4 and answers(server) == expected
+        assert format_of(restart(server, PLAIN)) == 4 and answers(server) == expected
         server.logged("keeps format 4 until a defragmentation")
         assert server.etcdctl("defrag")[0] == 0
-        assert format_of(restart(server)) == 3 and answers(server) == expected
+        assert format_of(restart(server, PLAIN)) == 3 and answers(server) == expected
         assert sum(each.read_bytes().count(FIELDS) for each in segments(server)) == 350 * 20
 
 
 @needs_namespaces
 def test_without_space_for_the_plain_wal_the_member_serves_in_format_4(tmp_path):
-    with on_small_disk(tmp_path, 500, LZ4) as server:
+    with on_small_disk(tmp_path, 500) as server:
         client = Client(server.start().endpoint)
         for _ in range(100):
             client.kv("Txn", message("TxnRequest")(failure=[{"request_put": {"key": b"k", "value": bytes(10**6)}}]))
         leave_free(server, 10)
-        assert format_of(restart(server)) == 4 and server.etcdctl("put", "a", "b")[0] == 0
+        assert format_of(restart(server, PLAIN)) == 4 and server.etcdctl("put", "a", "b")[0] == 0
         server.logged("its WAL cannot be expanded")
         leave_free(server, 300)
-        assert format_of(restart(server)) == 3
+        assert format_of(restart(server, PLAIN)) == 3
 
 
 def test_a_takeover_compresses_and_etcd_gets_the_directory_back():
@@ -129,7 +130,7 @@ def test_a_takeover_compresses_and_etcd_gets_the_directory_back():
         fill(server.start())
         eventually(lambda: minor_version(REAL) + ".0" in server.get("/version")[1])
         server.binary = OURS
-        fill(restart(server, LZ4), 50)
+        fill(restart(server), 50)
         assert database(server).stat().st_size < 1.5e6
         expected = answers(server)
         server.kill()
@@ -138,8 +139,26 @@ def test_a_takeover_compresses_and_etcd_gets_the_directory_back():
         assert answers(restart(server)) == expected
 
 
+@needs_namespaces
+def test_revert_says_how_much_room_it_needs_and_changes_nothing_without_it(tmp_path):
+    with on_small_disk(tmp_path, 1000) as server:
+        client = Client(server.start().endpoint)
+        for number in range(600):
+            put(client, b"%d" % number, FIELDS * 250)
+        server.stop()
+        leave_free(server, 100)
+        sizes = [each.stat().st_size for each in segments(server)]
+        status, _, error = revert(server, "3.7")
+        needed = re.search(r"need (\d+)\S* MB more", error)
+        assert status == 1 and 120 < int(needed[1]) < 135, error
+        assert format_of(server) == 4 and [each.stat().st_size for each in segments(server)] == sizes
+        leave_free(server, 400)
+        status, _, error = revert(server, "3.7")
+        assert status == 0 and f"This needs {needed[1]}" in error, error
+
+
 def test_the_tools_and_the_archive_take_it(tmp_path):
-    with Server(OURS, LZ4, f"--archive-dir={tmp_path}/archive") as server:
+    with Server(OURS, f"--archive-dir={tmp_path}/archive") as server:
         revision, directory = fill(server.start(), 60), server.data / "d"
         expected = revision, hash_of(Client(server.endpoint))
         wait_until_archived(server, revision)
@@ -152,7 +171,7 @@ def test_the_tools_and_the_archive_take_it(tmp_path):
 
 
 def test_a_damaged_database_is_rebuilt_compressed_and_a_damaged_wal_is_named():
-    with Server(OURS, LZ4) as server:
+    with Server(OURS) as server:
         fill(server.start())
         expected = answers(server)
         assert server.etcdctl("defrag")[0] == 0
@@ -169,8 +188,8 @@ def test_members_with_and_without_it_share_a_cluster_with_etcd():
     cluster = Cluster("--snapshot-count=50")
     small, plain, real = cluster.members
     real.binary = REAL
-    small.flags += [LZ4, "--snapshot-catchup-entries=5"]
-    plain.flags += ["--snapshot-catchup-entries=5"]
+    small.flags += ["--snapshot-catchup-entries=5"]
+    plain.flags += [PLAIN, "--snapshot-catchup-entries=5"]
 
     def lead(member):
         eventually(lambda: cluster.leader().etcdctl("move-leader", cluster.ids()[member.name])[0] == 0)

@@ -104,7 +104,7 @@ def test_no_acknowledged_write_is_lost_by_kill_9():
     replay = Replay()
     with Server(OURS, "--snapshot-count=2000") as server:
         for number in range(ROUNDS):
-            server.flags[1:] = [f"--storage-compression={rng.choice(['none', 'lz4'])}"]
+            server.flags[1:] = [f"--storage-compression={rng.choice(['none', 'lz4', 'lz4'])}"]
             server.start()
             client = Client(server.endpoint)
             replay.catch_up(client)

@@ -14,7 +14,7 @@ from framework.host.rights import needs_namespaces
 from framework.members.metrics import Metrics
 from framework.members.servers import OURS, Server, eventually
 
-LZ4 = "--storage-compression=lz4"
+PLAIN = "--storage-compression=none"
 IN_USE = "etcd_mvcc_db_total_size_in_use_in_bytes"
 
 
@@ -50,21 +50,20 @@ def restore(backup, server):
         "etcdutl", "snapshot", "restore", backup, "--data-dir", server.data / "d", f"--name={server.name}",
         f"--initial-cluster={server.name}={peer}", f"--initial-advertise-peer-urls={peer}")
     assert code == 0, err
-    return err
 
 
 def test_a_restore_takes_no_more_of_the_quota_than_the_member_has_counted(tmp_path):
-    with Server(OURS, LZ4) as packed, Server(OURS) as plain:
+    with Server(OURS) as packed, Server(OURS, PLAIN) as plain:
         fill(packed.start(), range(15_000), 2100)
         counted = [Metrics(packed)[IN_USE]]
-        assert "compressed" not in restore(back_up(packed, tmp_path), plain)
+        plain.flags += ["--initial-cluster-state=auto", f"--restore-from={back_up(packed, tmp_path)}"]
         counted.append(Metrics(packed)[IN_USE])
         needed = Metrics(plain.start())[IN_USE]
         assert all(needed <= each < 1.06 * needed for each in counted), (needed, counted)
 
 
 def test_an_evicted_file_is_loaded_again_although_its_plain_values_would_not_fit():
-    with memory_cap(128) as prefix, Server(OURS, LZ4) as server:
+    with memory_cap(128) as prefix, Server(OURS) as server:
         fill(server.start(prefix=prefix), range(2400), 50_000)
         evict(server)
         for number in range(0, 2400, 200):
@@ -73,7 +72,7 @@ def test_an_evicted_file_is_loaded_again_although_its_plain_values_would_not_fit
 
 
 def test_space_is_reclaimed_when_most_of_the_file_is_free():
-    with Server(OURS, LZ4, "--reclaim-space", "--quota-backend-bytes=24000000") as server:
+    with Server(OURS, "--reclaim-space", "--quota-backend-bytes=24000000") as server:
         client, chance = Client(server.start().endpoint), random.Random(1)
         fill(server, range(1000), 10_000)
         for _ in range(50):
@@ -84,11 +83,11 @@ def test_space_is_reclaimed_when_most_of_the_file_is_free():
 
 
 @needs_namespaces
-def test_a_compaction_without_the_flag_expands_nothing(tmp_path):
-    with on_small_disk(tmp_path, 300, LZ4) as server:
+def test_a_compaction_without_compression_expands_nothing(tmp_path):
+    with on_small_disk(tmp_path, 300) as server:
         fill(server.start(), range(3000), 10_000)
         server.stop()
-        before, server.flags = file_size(server), []
+        before, server.flags = file_size(server), [PLAIN]
         fill(server.start(), range(0, 3000, 8), 100)
         assert file_size(server) < 2 * before
 
@@ -97,11 +96,11 @@ def test_a_compaction_without_the_flag_expands_nothing(tmp_path):
 @pytest.mark.slow(keep=1)
 @pytest.mark.parametrize(("by_tool", "megabytes"), [(True, 200), (True, 240), (False, 200), (False, 1000)])
 def test_a_volume_that_is_sized_for_compressed_values_takes_their_backup(tmp_path, by_tool, megabytes):
-    with Server(OURS, LZ4) as source, on_small_disk(tmp_path, megabytes, LZ4) as target:
+    with Server(OURS) as source, on_small_disk(tmp_path, megabytes) as target:
         fill(source.start(), range(2100), 100_000)
         backup = back_up(source, tmp_path)
         if by_tool:
-            assert LZ4 in restore(backup, target)
+            restore(backup, target)
             assert (target.data / "d/member/format").read_text() == "4 4\n"
             assert hash_of(Client(target.start().endpoint)) == hash_of(Client(source.endpoint))
         else:

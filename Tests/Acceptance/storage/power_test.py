@@ -116,7 +116,7 @@ def reach_reused_segment(cluster, writers):
     raise AssertionError("no segment was used again")
 
 
-@pytest.mark.parametrize("kind, compression", [("ext4", "none"), ("xfs", "none"), ("ext4", "lz4")])
+@pytest.mark.parametrize("kind, compression", [("ext4", "lz4"), ("xfs", "lz4"), ("ext4", "none")])
 @pytest.mark.parametrize("size", [1, 3])
 @with_own_mounts
 def test_no_acknowledged_write_is_lost_and_nothing_looks_damaged(tmp_path, size, kind, compression):

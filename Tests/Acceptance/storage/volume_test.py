@@ -25,7 +25,7 @@ from framework.members.servers import ETCDCTL, OURS, Server, eventually
 from framework.migration.takeovers import database
 from framework.years.ageing import snapshot_index
 
-LZ4 = "--storage-compression=lz4"
+PLAIN = "--storage-compression=none"
 PURGED = "purged early, because the volume is short of space"
 
 
@@ -143,17 +143,17 @@ def test_an_archive_that_was_away_does_not_fill_its_volume(tmp_path):
 
 @needs_namespaces
 def test_a_wal_is_expanded_only_if_all_of_it_fits_and_leaves_room(tmp_path):
-    with on_small_disk(tmp_path, 1000, LZ4) as server:
+    with on_small_disk(tmp_path, 1000) as server:
         write_only_wal(server.start(), 250, os.urandom(MB // 3) + bytes(MB * 2 // 3))
         server.stop()
         leave_free(server, 200)
-        server.flags = []
+        server.flags = [PLAIN]
         server.start().logged("its WAL cannot be expanded")
         assert shutil.disk_usage(server.data).free > 130 * MB
 
 
 def test_a_segment_of_values_that_shrink_a_hundredfold_ends_by_its_plain_size():
-    with Server(OURS, LZ4) as server:
+    with Server(OURS) as server:
         write_only_wal(server.start(), 150)
         server.kill()
         expected = write_only_wal(server.start(), 150)
@@ -258,10 +258,10 @@ def test_a_start_without_inodes_removes_spares_first(tmp_path):
 
 
 def test_a_start_without_lz4_removes_the_segments_that_it_would_expand_a_hundredfold():
-    with Server(OURS, LZ4, "--max-wals=2") as server:
+    with Server(OURS, "--max-wals=2") as server:
         expected = write_only_wal(server.start(), 540)
         server.stop()
-        server.flags.remove(LZ4)
+        server.flags.append(PLAIN)
         server.start().logged("has format 3 again")
         assert sum(each.stat().st_size for each in segments(server)) < 330 * MB
         assert hash_of(Client(server.endpoint)) == expected
@@ -270,14 +270,14 @@ def test_a_start_without_lz4_removes_the_segments_that_it_would_expand_a_hundred
 
 @needs_namespaces
 def test_check_warns_if_the_database_would_outgrow_its_volume_without_lz4(tmp_path):
-    with on_small_disk(tmp_path, 1000, LZ4) as server:
+    with on_small_disk(tmp_path, 1000) as server:
         client = Client(server.start().endpoint)
         for number in range(1000):
             put(client, b"%d" % number, os.urandom(1000) * 100)
         server.stop()
         leave_free(server, 260)
         assert "too small" not in check(server)[1]
-        server.flags = []
+        server.flags = [PLAIN]
         assert "too small" in check(server)[1]
 
 

@@ -3,6 +3,7 @@
 import contextlib
 import os
 import pathlib
+import random
 import subprocess
 import zlib
 from collections.abc import Iterator
@@ -69,15 +70,17 @@ def volume_of(story: Story, number: int) -> contextlib.AbstractContextManager[pa
 
 
 def beginning_of_value(number: int) -> bytes:
-    """The value of that old key can be found in the database by these bytes."""
-    return b"the value of old/%d:" % number
+    """The value of that old key can be found in the database by these bytes, which no compression shrinks."""
+    return random.Random(number).randbytes(20)
 
 
 def write_old_keys(cluster: NamespaceCluster) -> None:
     """Returns when the keys are in the database of each member, which a backup waits for."""
     with contextlib.closing(cluster.leader().client()) as client:
         for number in range(OLD_KEY_COUNT):
-            value = beginning_of_value(number) + os.urandom(OLD_VALUE_SIZE)
+            # A third of the keys does not compress.
+            noise = os.urandom(OLD_VALUE_SIZE if number < OLD_KEY_COUNT // 3 else OLD_VALUE_SIZE // 2)
+            value = beginning_of_value(number) + noise.ljust(OLD_VALUE_SIZE)
             # The readers verify this checksum.
             value += zlib.crc32(value).to_bytes(4, "big")
             client.kv("Put", message("PutRequest")(key=b"old/%d" % number, value=value))

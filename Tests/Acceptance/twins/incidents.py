@@ -194,7 +194,8 @@ class Incidents:
 
     def evict(self, member: Member, _: Incident) -> None:
         """The kernel evicts the pages of most old keys. It does not wait for the volume."""
-        size = OLD_KEY_COUNT * OLD_VALUE_SIZE
+        # Compression saves a third of their bytes.
+        size = OLD_KEY_COUNT * OLD_VALUE_SIZE // 3 * (3 if member.binary == REAL else 2)
         # A member that has ended, or is replacing its database, has nothing to evict.
         with contextlib.suppress(FileNotFoundError, ProcessLookupError), database(member).open("rb") as file:
             unmap_database(member)

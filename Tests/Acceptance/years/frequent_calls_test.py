@@ -56,7 +56,7 @@ def renewals(cluster):
 def with_all_features(folder):
     """Members that sync, archive, audit and compress."""
     archive = folder / "archive"
-    cluster = AgeingCluster(folder, "--unsafe-no-fsync=false", "--storage-compression=lz4", f"--archive-dir={archive}")
+    cluster = AgeingCluster(folder, "--unsafe-no-fsync=false", f"--archive-dir={archive}")
     logs = [folder / f"{each.name}-audit.log" for each in cluster.members]
     for member, log in zip(cluster.members, logs, strict=True):
         member.flags.append(f"--audit-log={log}")

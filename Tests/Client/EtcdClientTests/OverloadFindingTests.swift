@@ -13,11 +13,8 @@ import Testing
         #expect(findings.allSatisfy { $0.text.hasSuffix("slowed them down for 50 % of the last minute") })
     }
 
-    @Test(
-        arguments: [(900, "0.7", [true]), (900, "0.2", [false]), (300, "0", [])] as [(Int, String, [Bool])])
-    func `compression is advised for values that shrink, and memory goes by the real file`(
-        fileSize: Int, ratio: String, advice: [Bool]
-    ) {
+    @Test(arguments: [(900, 1), (300, 0)])
+    func `memory goes by the real file`(fileSize: Int, findingCount: Int) {
         var examination = Examination(member: EtcdAPI.Member(), endpoint: "http://127.0.0.1:2379")
         examination.metrics = Metrics(
             """
@@ -25,10 +22,9 @@ import Testing
             etcd_mvcc_db_total_size_in_use_in_bytes 800
             etcd_mvcc_db_file_size_in_bytes \(fileSize)
             etcd_disk_backend_memory_room_bytes 500
-            etcd_disk_backend_compressible_ratio \(ratio)
 
             """)
         let findings = examination.findings(leader: nil, SuggestedCommand(endpoints: nil))
-        #expect(findings.map { $0.text.hasSuffix("=lz4 it would write and store about 70 % less") } == advice)
+        #expect(findings.count == findingCount)
     }
 }

@@ -18,6 +18,8 @@ import Testing
         return Array(common + common + Self.noise[(number * 1200)...].prefix(size - 2 * common.count))
     }
 
+    private func noise(_ number: Int) -> [UInt8] { Array(Self.noise[(number * 6000)...].prefix(6000)) }
+
     private func open(isCompressing: Bool = true) throws -> Environment {
         try Environment(path: scratch.database, isCompressing: isCompressing)
     }
@@ -90,17 +92,54 @@ import Testing
     }
 
     @Test(arguments: [false, true])
-    func `the trial tells whether compression would save anything`(shrinks: Bool) throws {
-        let values = (0..<20).map { shrinks ? value($0) : Array(Self.noise[($0 * 6000)...].prefix(6000)) }
-        do {
-            let plain = try open(isCompressing: false)
-            try plain.edit((0..<20).map { ($0, values[$0]) })
-            #expect(plain.savedSize == 0)
-            #expect((shrinks ? 0.7...0.8 : 0...0).contains(plain.trial.savedShare))
-        }
+    func `the share that is saved is that of the values`(shrinks: Bool) throws {
         let environment = try open()
-        try environment.defragment()
-        #expect((environment.savedSize > 0) == shrinks)
+        try environment.edit((0..<60).map { ($0, shrinks ? value($0) : noise($0)) })
+        #expect((shrinks ? 0.55...0.8 : 0...0).contains(environment.savedShare))
+    }
+
+    @Test func `values that shrink are compressed again soon after many that do not`() throws {
+        let environment = try open()
+        try environment.edit((0..<500).map { ($0, $0 < 300 ? noise($0 % 60) : value($0 - 300)) })
+        #expect(environment.savedSize > 200 * 6000 / 2)
+    }
+
+    @Test func `a small record is deleted from a block without compressing the others anew`() throws {
+        // The writer that comes after this one would store values of 900 bytes plain.
+        var options = Environment.Options(compression: ValueCompression(sizeMin: 500))
+        options.isSynced = false
+        let values = (0..<200).map { $0 % 10 == 5 ? [1] : value($0, size: 900) }
+        try Environment(path: scratch.database, options: options).edit((0..<200).map { ($0, values[$0]) })
+        let environment = try open()
+        let before = try bytesOfBlocks(environment)
+        try environment.edit((0..<15).map { ($0 * 10 + 5, nil) })
+        #expect(try bytesOfBlocks(environment) <= before + 8192)
+        #expect(environment.removed.take().map(\.valueSize) == Array(repeating: 1, count: 15))
+        for number in 0..<200 {
+            let isDeleted = number % 10 == 5 && number < 150
+            #expect(
+                try environment.read().value(.key, revision(number)) == (isDeleted ? nil : values[number]))
+        }
+        #expect(environment.verify())
+    }
+
+    @Test(arguments: [false, true])
+    func `a walk of heads cuts long values whose key is short`(isCompressing: Bool) throws {
+        let values = (0..<40).map {
+            [0x0a, $0 % 4 == 3 ? 0x80 : 0x7f] + value($0, size: [6000, 765, 40_000, 6000][$0 % 4])
+        }
+        let environment = try open(isCompressing: isCompressing)
+        try environment.edit((0..<40).map { ($0, values[$0]) })
+        let records = HeldRecords(of: environment)
+        try records.open()
+        var heads: [[UInt8]] = []
+        try records.forEach(depth: .head, releasing: .all) { _, head, size, _ in
+            #expect(size == values[heads.count].count)
+            heads.append(head.withUnsafeBytes { Array($0) })
+            return true
+        }
+        let isEqual = heads == (0..<40).map { $0 % 2 == 0 ? Array(values[$0].prefix(192)) : values[$0] }
+        #expect(isEqual)
     }
 
     @Test func `every reader takes compressed values, and a defragmentation expands them`() throws {
@@ -114,7 +153,7 @@ import Testing
         var sizes: [Int] = []
         let records = HeldRecords(of: environment)
         try records.open()
-        try records.forEach(hasValues: false, releasing: .all) { _, _, size, _ in
+        try records.forEach(depth: .none, releasing: .all) { _, _, size, _ in
             sizes.append(size)
             return true
         }

@@ -44,7 +44,7 @@ import Testing
         let records = HeldRecords(of: environment)
         try records.open()
         var (count, sum): (Int, UInt64) = (0, 0)
-        try records.forEach(hasValues: false, releasing: .nothing) { _, _, _, checksum in
+        try records.forEach(depth: .none, releasing: .nothing) { _, _, _, checksum in
             (count, sum) = (count + 1, sum + UInt64(checksum))
             return true
         }

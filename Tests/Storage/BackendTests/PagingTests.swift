@@ -127,7 +127,7 @@ private func canCountPages() throws -> Bool { try Extent.kernelPageSize == 4096 
         evict()
         try records.open()
         var keys: [[UInt8]] = []
-        try records.forEach(hasValues: hasValues, releasing: .all) { key, _, _, _ in
+        try records.forEach(depth: hasValues ? .whole : .none, releasing: .all) { key, _, _, _ in
             keys.append(key.withUnsafeBytes { [UInt8]($0) })
             return true
         }

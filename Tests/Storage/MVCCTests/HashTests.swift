@@ -36,6 +36,46 @@ import Testing
         #expect(throws: MVCCError.futureRevision) { try keyspace.hashKV(revision: 14) }
     }
 
+    /// The keyspace that is never flushed hashes whole values, and the other one only reads their heads.
+    @Test(arguments: [false, true])
+    func `long values hash by their stored checksums, and keep their leases over a start`(isCompressing: Bool)
+        throws
+    {
+        let scratches = [Scratch(), Scratch()]
+        defer { withExtendedLifetime(scratches) {} }
+        func open() throws -> Keyspace {
+            let options = Environment.Options(compression: isCompressing ? ValueCompression() : nil)
+            return try Keyspace(environment: Environment(path: scratches[1].database, options: options))
+        }
+        let whole = try Keyspace(in: scratches[0])
+        do {
+            let stored = try open()
+            var flusher = Flusher(stored)
+            var random = Seeded(seed: 1)
+            for round in 0..<3 {
+                for _ in 0..<100 {
+                    let number = random.below(60)
+                    let key = [UInt8](repeating: UInt8(1 + number), count: [9, 127, 128][number % 3])
+                    let value =
+                        random.bytes(20, in: 0...255)
+                        + repeatElement(7, count: [0, 700, 5000, 70_000][random.below(4)])
+                    let lease: Int64 = random.one(in: 2) ? 77 : 0
+                    for each in [whole, stored] { each.put(key, value, lease: lease) }
+                }
+                let revision = whole.currentRevision - 30
+                let before = try whole.hashKV(revision: revision)
+                try drain(stored, &flusher)
+                for each in [whole, stored] { try each.compact(at: revision) }
+                try drain(stored, &flusher)
+                #expect(try stored.hashKV(revision: revision) == before, "round \(round)")
+                #expect(try stored.hashKV(revision: 0) == whole.hashKV(revision: 0), "round \(round)")
+            }
+            #expect(stored.environment.hasCompressedValues == isCompressing)
+        }
+        let matches = try [whole, open()].map { Array(try $0.makeReader().select(.all).matches) }
+        #expect(matches[0] == matches[1])
+    }
+
     /// Found by the simulation, seed 7: members with equal keys told each other corrupt.
     @Test func `HashKV where no key lives does not depend on how far a compaction has come`() throws {
         let scratch = Scratch()

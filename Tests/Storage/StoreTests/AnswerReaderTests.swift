@@ -145,6 +145,30 @@ import Testing
         }
     }
 
+    @Test(arguments: [false, true])
+    func `values that are alike for long, equal or parts of each other are sorted`(isDescending: Bool) throws
+    {
+        let machine = try Machine()
+        machine.limits.portionWork = 30
+        var random = Seeded(seed: 2)
+        for number in 0..<600 {
+            let stretches = (0..<random.below(4)).map { _ in
+                String(repeating: "a", count: [1, 119, 120, 17_000][random.below(4)])
+                    + ["", "0", "z"][random.below(3)]
+            }
+            try machine.put("k\(10_000 + number)", stretches.joined())
+        }
+        let all = try machine.range(query()).kvs.map {
+            (key: $0.key, value: String(decoding: $0.value, as: UTF8.self))
+        }
+        let expected = all.sorted { isDescending ? $0.value > $1.value : $0.value < $1.value }
+        let sorted = query {
+            ($0.sortTarget, $0.sortOrder, $0.keysOnly) = (.value, isDescending ? .descend : .ascend, true)
+        }
+        let isEqual = try machine.range(sorted).kvs.map(\.key) == expected.map(\.key)
+        #expect(isEqual && all.count == 600)
+    }
+
     @Test func `a descending page is the end of its range at any revision`() throws {
         let machine = try filled()
         try machine.delete("k12500", "k12990")

@@ -16,8 +16,8 @@ import Wire
 ///
 /// 3: the last segment of the log may be a reused one (`StaleSectors`). Files of format 2 stay as they are.
 ///
-/// 4: the database and the log may be compressed (`ValueCompression`, `CompressedRecords`). Only
-/// --storage-compression leads here, and a directory returns to 3 when nothing in its database is compressed.
+/// 4: the database and the log may be compressed (`ValueCompression`, `CompressedRecords`). With
+/// --storage-compression=none a directory returns to 3 when nothing in its database is compressed.
 ///
 /// A release that stores anything so that an earlier one would misread it raises `newest`, and converts what
 /// it finds of a lower number at start. `member/format` has the number; without that file it is 1. Every

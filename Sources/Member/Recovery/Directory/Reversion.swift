@@ -1,9 +1,11 @@
 import Journal
 import Logging
 import MVCC
+import Pacing
 import Raft
 import Store
 import Transfer
+import Wire
 
 /// Turns the data directory of a stopped member into that of etcd, with the same ids, vote and log.
 ///
@@ -23,6 +25,8 @@ package struct Reversion {
     private let disk = SystemDisk()
     /// The --quota-backend-bytes of the etcd that is to run there.
     package var quota = UInt64.max
+    /// It is told the free bytes that are needed in a folder, before they are taken.
+    package var tellRoom: (_ bytes: UInt64, _ folder: String) -> Void = { _, _ in }
     /// The simulation has small segments.
     package var logOptions = LogOptions(preparation: .onTheSpot)
 
@@ -43,6 +47,7 @@ package struct Reversion {
         case transfer(TransferError)
         case noMember(DataDirectory)
         case quota(UInt64, size: UInt64)
+        case noRoom(folder: String, needed: UInt64, free: UInt64)
         /// The member has applied no entry, or its database is older than its snapshots.
         case unfinished
         case version(cluster: ClusterVersion, target: ClusterVersion)
@@ -99,6 +104,7 @@ package struct Reversion {
             unpromoted: state.members.filter(\.becomesVoter).map(\.id))
 
         var log = boot.intoLog()
+        try requireRoom(database: view.size, wal: UInt64(log.roomToExpand().bytes))
         try log.expand()
         let snapshots = SnapshotDirectory(directory.snapshots)
         let temporary = snapshots.temporaryPath(of: "db")
@@ -116,6 +122,19 @@ package struct Reversion {
         // The directory is locked while the database is open.
         withExtendedLifetime(environment) {}
         return report
+    }
+
+    private func requireRoom(database: UInt64, wal: UInt64) throws {
+        let isOneVolume = try disk.identity(directory.wal).device == disk.identity(directory.snapshots).device
+        let needs =
+            isOneVolume
+            ? [(database + wal, directory.root)] : [(database, directory.root), (wal, directory.wal)]
+        for (needed, folder) in needs {
+            if let free = disk.freeBytes(at: folder), free < needed {
+                throw Failure.noRoom(folder: folder, needed: needed, free: free)
+            }
+        }
+        for (needed, folder) in needs { tellRoom(needed, folder) }
     }
 
     /// Throws if etcd would end on this state, or would read it otherwise.
@@ -191,6 +210,9 @@ extension Reversion.Failure: CustomStringConvertible {
             return "in the format of etcd the database has \(size) bytes, which leaves no room under a quota "
                 + "of \(quota). Give etcd and this command a --quota-backend-bytes of at least "
                 + "\(Reversion.quota(for: size)), or start the member again, delete keys and compact"
+        case .noRoom(let folder, let needed, let free):
+            return "no space left on device: etcd's files need \(sizeText(needed)) more in \(folder), "
+                + "where \(sizeText(free)) are free. Make room there, and try again"
         case .noMember(let directory):
             return
                 "there is no WAL in \(directory.wal). Name the member's data directory with --data-dir, and "

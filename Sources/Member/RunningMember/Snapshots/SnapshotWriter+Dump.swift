@@ -142,7 +142,7 @@ private final class Dump {
             assembly.begin(bucket: bucket.name, sharing: shared)
             if bucket == .key {
                 let floor = shared.contains(where: \.isStale) ? nil : shared.last?.lastKey
-                try walk(above: floor, hasValues: true, releasing: .all, pace: pace) {
+                try walk(above: floor, depth: .whole, releasing: .all, pace: pace) {
                     key, value, _, checksum in
                     try assembly.append(key: key, value: value, checksum: checksum, pace: pace)
                 }
@@ -169,7 +169,7 @@ private final class Dump {
         if try areCurrent(parts, pace: pace) { return parts }
         let survey = base.survey(of: Bucket.key.name)
         try walk(
-            above: nil, hasValues: false, releasing: isReleasing ? .through(floor) : .nothing, pace: pace
+            above: nil, depth: .none, releasing: isReleasing ? .through(floor) : .nothing, pace: pace
         ) {
             key, _, valueSize, checksum in
             try survey.meet(key: key, valueSize: valueSize, checksum: checksum)
@@ -207,7 +207,7 @@ private final class Dump {
         var count = parts.reduce(0) { $0 + $1.liveCount }
         // The ledger's sum wraps too.
         var sum = parts.reduce(0) { $0 &+ UInt64($1.liveSum) }
-        try walk(above: parts.last?.lastKey, hasValues: false, releasing: .nothing, pace: pace) {
+        try walk(above: parts.last?.lastKey, depth: .none, releasing: .nothing, pace: pace) {
             _, _, _, checksum in
             (count, sum) = (count + 1, sum &+ UInt64(checksum))
         }
@@ -216,13 +216,13 @@ private final class Dump {
 
     /// `HeldRecords.forEach` with pauses, for a body that throws.
     private func walk(
-        above floor: [UInt8]?, hasValues: Bool, releasing release: HeldRecords.Release,
+        above floor: [UInt8]?, depth: ValueDepth, releasing release: HeldRecords.Release,
         pace: () throws -> Void, _ body: (borrowing RawSpan, borrowing RawSpan, Int, UInt32) throws -> Void
     ) throws {
         var failure: (any Error)?
-        try image.records.forEach(above: floor, hasValues: hasValues, releasing: release) {
+        try image.records.forEach(above: floor, depth: depth, releasing: release) {
             key, value, valueSize, checksum in
-            if hasValues { cost.readCount += 1 }
+            if depth == .whole { cost.readCount += 1 }
             do {
                 try visited(size: value.byteCount, pace: pace)
                 try body(key, value, valueSize, checksum)

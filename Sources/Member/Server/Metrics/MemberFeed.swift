@@ -58,7 +58,7 @@ final class MemberFeed: Sendable {
             let environment = keyspace.environment
             return Double(environment.damagedRecords.count + (environment.isDamageConfined ? 0 : 1))
         }
-        disk.compressibleShare.compute { keyspace.environment.trial.savedShare }
+        disk.savedShare.compute { keyspace.environment.savedShare }
         disk.openReadTransactions.compute { Double(keyspace.environment.openReads) }
         disk.isDatabaseCold.compute { keyspace.environment.cache.isCold ? 1 : 0 }
         disk.databaseMemory.compute { [locksPages = configuration.storage.memoryLock] in

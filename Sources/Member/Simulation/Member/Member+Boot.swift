@@ -100,7 +100,7 @@ extension Member {
     /// --storage-compression, which is drawn for each member and each start.
     private var isCompressing: Bool {
         var chance = Chance(seed: cluster.scenario.seed &* 1_000_003 &+ UInt64(boots << 8 | place))
-        return chance.happens(500) && !cluster.scenario.isSearchable
+        return chance.happens(800) && !cluster.scenario.isSearchable
     }
 
     private func settings(lastSnapshot: LogIndex) -> MemberSettings {

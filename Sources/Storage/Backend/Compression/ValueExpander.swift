@@ -12,24 +12,41 @@ import CLZ4
     deinit { unsafe buffer.deallocate() }
 
     /// Returns the record, which is valid until the next call and whose own checksum is not verified yet.
-    /// Nil if the value or its dictionary is damaged.
-    func record(_ index: Int, of block: Block) -> StoredRecord? {
+    /// Nil if the value or its dictionary is damaged. A compressed value may end after `limit` bytes.
+    func record(_ index: Int, of block: Block, limit: Int = .max) -> StoredRecord? {
         let stored = unsafe block[index]
         guard unsafe block.hasCompressedValue(index) else { return unsafe stored }
-        let size = unsafe block.plainSize(ofValue: index)
+        let size = unsafe min(block.plainSize(ofValue: index), limit)
         guard size <= ValueCompression.sizeMax else { return nil }
         let dictionary = unsafe block.dictionary(of: index)
-        let start = dictionary.map { unsafe $0 == index ? 0 : block.plainSize(ofValue: $0) } ?? 0
-        reserve(start + size)
+        let dictionarySize = dictionary.map { unsafe block.plainSize(ofValue: $0) } ?? 0
+        let start = index == dictionary ? 0 : dictionarySize
+        reserve(max(start + size, dictionarySize))
         let source = unsafe dictionary.flatMap { unsafe block[$0].value.baseAddress }
         if unsafe source != dictionarySource {
             unsafe dictionarySource = nil
-            if let dictionary, unsafe !expand(dictionary, of: block, at: 0) { return nil }
+            if let dictionary, unsafe !expand(dictionary, of: block, to: 0..<dictionarySize) { return nil }
             unsafe dictionarySource = source
         }
-        guard unsafe index == dictionary || expand(index, of: block, at: start) else { return nil }
+        guard unsafe index == dictionary || expand(index, of: block, to: start..<start + size) else {
+            return nil
+        }
         let value = unsafe UnsafeRawBufferPointer(rebasing: buffer[start..<start + size])
         return unsafe StoredRecord(key: stored.key, value: value, checksum: stored.checksum)
+    }
+
+    /// As `record`, but verified.
+    ///
+    /// A damaged dictionary need not cost the other values of its block. Their checksums have had no part in
+    /// guessing at it, so they still prove what is expanded with that guess.
+    func soundRecord(_ index: Int, of block: Block) -> StoredRecord? {
+        var found = unsafe record(index, of: block)
+        if unsafe found == nil, unsafe block.sealDifference(index) == 0 {
+            let stored = unsafe block[index]
+            unsafe found = StoredRecord(
+                key: stored.key, value: hold(block.likelyValue(index)), checksum: stored.checksum)
+        }
+        return unsafe found?.isSound(in: .key) == true ? found : nil
     }
 
     /// A copy of the bytes that is valid until the next call.
@@ -47,14 +64,17 @@ import CLZ4
         unsafe dictionarySource = nil
     }
 
-    /// What the buffer has before `start` is the dictionary.
-    private func expand(_ index: Int, of block: Block, at start: Int) -> Bool {
+    /// Fills a range of the buffer with the beginning of a value. What lies before it is the dictionary.
+    private func expand(_ index: Int, of block: Block, to range: Range<Int>) -> Bool {
         let (stored, size) = unsafe (block[index].value, block.plainSize(ofValue: index))
         guard stored.count < size, unsafe block.sealDifference(index) == 0,
             let base = unsafe buffer.baseAddress
         else { return false }
-        let count = unsafe LZ4_decompress_safe_usingDict(
-            stored.baseAddress, base + start, Int32(stored.count), Int32(size), base, Int32(start))
-        return count == size
+        let (source, target) = unsafe (stored.baseAddress, base + range.lowerBound)
+        let (sourceSize, count, before) = (Int32(stored.count), Int32(range.count), Int32(range.lowerBound))
+        return unsafe count == size
+            ? LZ4_decompress_safe_usingDict(source, target, sourceSize, count, base, before) == count
+            : LZ4_decompress_safe_partial_usingDict(source, target, sourceSize, count, count, base, before)
+                == count
     }
 }

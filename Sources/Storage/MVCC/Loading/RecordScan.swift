@@ -82,6 +82,7 @@ final class RecordScan: Sendable {
         do throws(BackendError) {
             var cursor = try Cursor(transaction, .key)
             cursor.acceptsDamage = true
+            cursor.readsHeads = true
             var found = try unsafe begin(&cursor, at: span.lowerBound)
             while let record = unsafe found {
                 guard let key = unsafe RevisionKey(record.key), key.revision.main >= 1,
@@ -97,12 +98,14 @@ final class RecordScan: Sendable {
                     unsafe found = try unsafe cursor.next()
                     continue
                 }
-                guard let head = unsafe RecordHead(record.value), unsafe head.agrees(with: key) else {
+                let size = unsafe cursor.valueSize(of: record)
+                guard let head = unsafe RecordHead(record.value, size: size), unsafe head.agrees(with: key)
+                else {
                     isDamaged = true
                     break
                 }
                 last = key.revision
-                let change = unsafe Change(head, at: key, size: record.value.count)
+                let change = unsafe Change(head, at: key, size: size)
                 unsafe piles[cuts.part(of: head.key)].add(change, head.key)
                 count += 1
                 unsafe found = try unsafe cursor.next()

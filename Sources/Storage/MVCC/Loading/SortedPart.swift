@@ -76,7 +76,7 @@ final class SortedPart: @unchecked Sendable {
 
 /// How many bytes two keys begin with both, at most `limit`, which the first one has.
 @inline(__always)
-private func sharedSize(
+package func sharedSize(
     _ first: UnsafeRawBufferPointer, _ second: UnsafeRawBufferPointer, atMost limit: Int
 ) -> Int {
     var size = min(limit, second.count)

@@ -10,8 +10,16 @@ final class RangeSort {
     private struct Entry {
         var match: Match
         /// `Sorting.Key.ordinal`.
-        var ordinal: Int
+        var ordinal: UInt32
+        /// Whether it ties with the entry before it in its run, and so to follow that in a merge.
+        var isTied = false
+        /// Only a sort by value has one.
+        var excerpt: ValueExcerpt?
     }
+
+    /// An entry with an excerpt takes the room of so many without.
+    private static let excerptWeight = 3
+    private static let referenceSizeMax = 16 << 10
 
     private let sorting: Sorting
     private let limit: Int
@@ -27,11 +35,13 @@ final class RangeSort {
     private var runs: [ArraySlice<Entry>] = []
     /// What a merge has taken from the front of the last two runs; empty between merges.
     private var merged: [Entry] = []
+    /// The beginning of some value, against which the excerpts are made.
+    private var reference: [UInt8]?
 
     init(by sorting: Sorting, limit: Int64, _ context: ReadContext) {
         (self.sorting, self.limit) = (sorting, limit > 0 ? Int(limit) : .max)
         reserved = SortRoom.Reservation(in: context.room)
-        runMin = context.limits.portionWork
+        runMin = max(1, context.limits.portionWork / (sorting.target == .value ? Self.excerptWeight : 1))
     }
 
     var isEmpty: Bool { runs.isEmpty }
@@ -40,24 +50,24 @@ final class RangeSort {
     /// True if it has given nothing yet, and has more pairs than two portions.
     var isLong: Bool { givenCount == 0 && seenCount > 2 * runMin }
     /// The bytes in memory that the room does not cover.
-    var footprint: Int { min(heldCount, 3 * runMin) * MemoryLayout<Entry>.stride }
+    var footprint: Int { min(heldCount, 3 * runMin) * weight * MemoryLayout<Entry>.stride }
 
     private var heldCount: Int { runs.reduce(merged.count) { $0 + $1.count } }
-    private var runMax: Int { min(limit - givenCount, runMin + reserved.pairs) }
+    private var weight: Int { sorting.target == .value ? Self.excerptWeight : 1 }
+    private var runMax: Int { min(limit - givenCount, runMin + reserved.pairs / weight) }
 
-    private func key(of entry: Entry?, in selection: Selection) throws(MVCCError) -> Sorting.Key? {
-        guard let entry else { return nil }
-        return try sorting.key(of: entry.match, ordinal: entry.ordinal, in: selection)
+    private func key(of entry: Entry, in selection: Selection) throws(MVCCError) -> Sorting.Key {
+        try sorting.key(of: entry.match, ordinal: Int(entry.ordinal), in: selection)
     }
 
     /// Sorts the next portion of the walk into a run.
     func collect(_ portion: PairPortion) throws(MVCCError) {
         // Runs may grow only until one has been cut, because what was cut off is not seen again in this walk.
         let lacking = min(limit - givenCount, heldCount + portion.count + 1) - runMax
-        if bounds.high == nil, lacking > 0 { reserved.grow(by: lacking) }
+        if bounds.high == nil, lacking > 0 { reserved.grow(by: lacking * weight) }
         let (selection, first, runMax) = (portion.selection, seenCount, runMax)
-        let low = try key(of: bounds.low, in: selection)
-        var high = try key(of: bounds.high, in: selection)
+        let low = try bounds.low.map { (entry) throws(MVCCError) in try key(of: entry, in: selection) }
+        var high = try bounds.high.map { (entry) throws(MVCCError) in try key(of: entry, in: selection) }
         var keys: [Sorting.Key] = []
         func cut() {
             keys.sort(by: sorting.precedes)
@@ -75,7 +85,18 @@ final class RangeSort {
         }
         cut()
         seenCount += portion.count
-        push(keys.map { Entry(match: selection.matches[$0.ordinal - first], ordinal: $0.ordinal) })
+        var run = keys.map {
+            Entry(match: selection.matches[$0.ordinal - first], ordinal: UInt32($0.ordinal))
+        }
+        for place in keys.indices {
+            run[place].isTied = place > 0 && sorting.compare(keys[place - 1], keys[place]) == 0
+            guard sorting.target == .value else { continue }
+            let reference = reference ?? keys[place].valuePrefix(Self.referenceSizeMax)
+            self.reference = reference
+            run[place].excerpt =
+                run[place].isTied ? run[place - 1].excerpt : keys[place].excerpt(beside: reference)
+        }
+        push(run)
     }
 
     private func push(_ run: [Entry]) {
@@ -88,48 +109,47 @@ final class RangeSort {
         return count > 1 && (isAtEnd || !merged.isEmpty || runs[count - 2].count <= 2 * runs[count - 1].count)
     }
 
-    /// Goes on to merge the last two runs.
+    /// Goes on to merge the last two runs. After `notInMemory` it has lost nothing.
     func merge(_ step: inout ReadStep) throws(MVCCError) {
         let (view, limits) = (try step.select([], wantsKeys: false), step.limits)
         defer { withExtendedLifetime(view) {} }
-        let ends = try requireFronts(step)
         var (second, first) = (runs.removeLast(), runs.removeLast())
-        let length = min(runMax, merged.count + first.count + second.count)
+        let (start, length) = (merged.count, min(runMax, merged.count + first.count + second.count))
         merged.reserveCapacity(length)
-        var heads = try (key(of: first.first, in: view), key(of: second.first, in: view))
-        // Counted in bytes. Numbers are compared in a small part of the time in which a value is found.
-        let stepBytes = sorting.target == .value ? limits.unitBytes : 1 + limits.unitBytes / 16
+        // Counted in bytes. Entries are compared in a small part of the time in which a value is found.
         var bytes = 0
-        while merged.count < length, bytes < limits.portionBytes, first.startIndex < ends.0,
-            second.startIndex < ends.1
-        {
-            bytes += stepBytes + min(heads.0?.valueSize ?? 0, heads.1?.valueSize ?? 0)
-            if let head = heads.0, heads.1.map({ sorting.precedes(head, $0) }) ?? true {
-                merged.append(first.removeFirst())
-                heads.0 = try key(of: first.first, in: view)
-            } else {
-                merged.append(second.removeFirst())
-                heads.1 = try key(of: second.first, in: view)
-            }
+        defer {
+            step.work += bytes / limits.unitBytes
+            if merged.count == length { push(exchange(&merged, with: [])) } else { runs += [first, second] }
         }
-        step.work += bytes / limits.unitBytes
-        guard merged.count == length else { return runs += [first, second] }
-        push(merged)
-        merged = []
+        while merged.count < length, bytes < limits.portionBytes {
+            bytes += 1 + limits.unitBytes / 16
+            // Of pairs that tie, those of the first run have the lower keys.
+            var isFirst = second.isEmpty || first.first?.isTied == true
+            if let a = first.first, let b = second.first, !a.isTied, !b.isTied {
+                let order: Int
+                do throws(MVCCError) { order = try compare(a, b, in: view, step, read: &bytes) } catch {
+                    // `DiskWait` counts the attempts that get no further.
+                    if case .notInMemory = error, merged.count > start { return }
+                    throw error
+                }
+                if order == 0 { second[second.startIndex].isTied = true }
+                isFirst = sorting.isDescending ? order >= 0 : order <= 0
+            }
+            merged.append(isFirst ? first.removeFirst() : second.removeFirst())
+        }
     }
 
-    /// Makes sure that the values at the fronts of the last two runs are in memory. Returns for each run the
-    /// position at which a merge has to pause, because it would read a further value.
-    private func requireFronts(_ step: ReadStep) throws(MVCCError) -> (Int, Int) {
-        guard sorting.target == .value else { return (.max, .max) }
-        var matches: [Match] = []
-        let ends = runs.suffix(2).map { run in
-            let count = Self.portion(of: run, step.limits).count
-            matches += run.prefix(count + 1).map(\.match)
-            return count < run.count ? run.startIndex + count : .max
+    /// As `Sorting.compare`. If it has to read the values, it adds their cost to `bytes`.
+    private func compare(
+        _ a: Entry, _ b: Entry, in view: Selection, _ step: ReadStep, read bytes: inout Int
+    ) throws(MVCCError) -> Int {
+        if let own = a.excerpt, let other = b.excerpt {
+            if let order = own.compare(to: other) { return order }
+            try step.context.reader.require([a.match, b.match])
+            bytes += 2 * step.limits.unitBytes + a.match.fieldSize + b.match.fieldSize
         }
-        try step.context.reader.require(matches)
-        return (ends[0], ends[1])
+        return try sorting.compare(key(of: a, in: view), key(of: b, in: view))
     }
 
     private static func portion(of run: ArraySlice<Entry>, _ limits: ReadLimits) -> ArraySlice<Entry> {

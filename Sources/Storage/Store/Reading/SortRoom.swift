@@ -1,6 +1,6 @@
 import Synchronization
 
-/// The memory that all sorts of a member share, counted in pairs. A pair takes up to 120 bytes while runs are
+/// The memory that all sorts of a member share, counted in pairs. A pair takes up to 150 bytes while runs are
 /// merged. It is not divided among the event loops, because a sort with half the room takes twice the time.
 package final class SortRoom: Sendable {
     /// The part that one sort holds. It cannot be copied, and its end gives the part back.

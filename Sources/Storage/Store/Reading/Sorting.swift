@@ -14,7 +14,12 @@ struct Sorting: Equatable {
 
         fileprivate init(_ ordinal: Int) { self.ordinal = ordinal }
 
-        var valueSize: Int { unsafe value.count }
+        /// The first bytes of the value.
+        func valuePrefix(_ count: Int) -> [UInt8] { unsafe Array(value.prefix(count)) }
+
+        func excerpt(beside reference: [UInt8]) -> ValueExcerpt {
+            unsafe reference.withUnsafeBytes { unsafe ValueExcerpt(value, beside: $0) }
+        }
     }
 
     var target: RangeQuery.SortTarget
@@ -45,11 +50,14 @@ struct Sorting: Equatable {
         return key
     }
 
+    /// Negative, zero or positive, as an ascending order has `a` before, with or behind `b`.
+    func compare(_ a: Key, _ b: Key) -> Int {
+        guard target == .value else { return a.number < b.number ? -1 : a.number > b.number ? 1 : 0 }
+        return unsafe KeyRange.compare(RawSpan(_unsafeBytes: a.value), RawSpan(_unsafeBytes: b.value))
+    }
+
     func precedes(_ a: Key, _ b: Key) -> Bool {
-        var order = a.number < b.number ? -1 : a.number > b.number ? 1 : 0
-        if target == .value {
-            order = unsafe KeyRange.compare(RawSpan(_unsafeBytes: a.value), RawSpan(_unsafeBytes: b.value))
-        }
+        let order = compare(a, b)
         if order == 0 { return a.ordinal < b.ordinal }
         return isDescending ? order > 0 : order < 0
     }

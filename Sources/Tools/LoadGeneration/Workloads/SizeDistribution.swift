@@ -1,7 +1,7 @@
 import Raft
 
 /// How large keys or values are: `256`, `uniform:10-1000`, `exponential:300` (mean), `list:100x9,4000x1`
-/// (sizes with their weights).
+/// (sizes with their weights), or `kubernetes`.
 package enum SizeDistribution: Equatable, Sendable {
     case fixed(Int)
     case uniform(ClosedRange<Int>)
@@ -14,8 +14,11 @@ package enum SizeDistribution: Equatable, Sendable {
     /// An exponential size is cut here: above it etcd refuses the request anyway.
     private static let cut = 1 << 20
 
+    /// The sizes that a control plane writes: Leases, Events, and then Pods and what owns them.
+    private static let kubernetes = "list:330x10,615x31,2900x2,3500x16,4500x20,5600x5,6600x4,7500x7,8400x5"
+
     package init?(_ text: String) {
-        let parts = text.split(separator: ":", maxSplits: 1)
+        let parts = (text == "kubernetes" ? Self.kubernetes : text).split(separator: ":", maxSplits: 1)
         if parts.count == 1 {
             guard let size = Self.size(parts[0]) else { return nil }
             self = .fixed(size)
