@@ -34,6 +34,11 @@ package struct LogOutline: Sendable {
     private var firstRequest: LogIndex?
     /// The snapshots that the leader has sent. They were not made from the entries of this log.
     private var received: [LogIndex] = []
+    /// The log in pieces, each with its last entry and the plain bytes of its records. A piece ends with its
+    /// segment, or at `pieceSize`.
+    private var pieces: [(last: LogIndex, size: Int)] = []
+
+    private static let pieceSize = 4 << 20
 
     /// Reads the segments from the one that has `start` on. The result is that of a log whose older segments
     /// were purged. The log ends at a record that a crash has torn, and `DurableLog.recover` cuts it off
@@ -52,6 +57,14 @@ package struct LogOutline: Sendable {
         do throws(JournalError) {
             while let record = try reader.next() {
                 if record.kind == .metadata { lastHead = record.segment }
+                if record.kind == .metadata || pieces.last?.size ?? .max >= Self.pieceSize {
+                    pieces.append((audit.last.index, 0))
+                }
+                defer {
+                    pieces[pieces.count - 1] = (
+                        audit.last.index, pieces[pieces.count - 1].size + record.dataSize
+                    )
+                }
                 let path = reader.path
                 try reader.withData { bytes throws(JournalError) in
                     let content: LogContent
@@ -101,6 +114,13 @@ package struct LogOutline: Sendable {
         while let change = changes.last, change.index >= index { changes.removeLast() }
         while let term = terms.last, term.index >= index { terms.removeLast() }
         if let entry = noted, entry.id.index >= index { noted = nil }
+    }
+
+    /// An entry behind which the log has at least so many plain bytes, and not many more. Nil if it has
+    /// fewer.
+    package func index(followedBy size: Int) -> LogIndex? {
+        var behind = 0
+        return pieces.last { exchange(&behind, with: behind + $0.size) >= size }?.last
     }
 
     /// Returns the term of the entry at `index`, or nil if the log ends before it.

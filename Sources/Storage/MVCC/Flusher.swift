@@ -45,7 +45,8 @@ package struct Flusher: ~Copyable {
     let keyspace: Keyspace
     let compactionBatch: Int
     let clock: @Sendable () -> Int64
-    private var flushedThrough: Int64
+    /// The tail may still have records up to this revision, which are in the database.
+    private var flushedThrough: Int64 = 0
     private var position: UInt64? = nil
     /// The batch that `seal` has set aside.
     private var sealed: PendingFlush? = nil
@@ -56,7 +57,7 @@ package struct Flusher: ~Copyable {
     /// Returns the last position that the WAL has. Nothing beyond it is written.
     package var durablePosition: @Sendable () -> UInt64 = { .max }
 
-    /// There is one for each keyspace, created before its first write. `compactionBatch` is the number of
+    /// There is one for each keyspace, which may have been written before. `compactionBatch` is the number of
     /// records that a slice may find. `clock` gives the time of `NeededRevisions`; without one no pin lapses.
     package init(
         _ keyspace: Keyspace, compactionBatch: Int = 1000, clock: @escaping @Sendable () -> Int64 = { 0 }
@@ -65,10 +66,9 @@ package struct Flusher: ~Copyable {
         self.keyspace = keyspace
         self.compactionBatch = compactionBatch
         self.clock = clock
-        flushedThrough = keyspace.currentRevision
+        // Only the compaction that a start has found is on the disk. A later one waits for its batch.
         compactions = keyspace.pending.withLock { pending in
-            defer { pending.compactions = [] }
-            return pending.compactions
+            pending.compactions.first?.isWhole == false ? [pending.compactions.removeFirst()] : []
         }
     }
 

@@ -113,7 +113,7 @@ def test_a_transfer_says_how_far_it_is_and_outlasts_a_change_of_leader(transfer)
 
 def test_a_member_catches_up_before_it_writes_its_own_snapshot(transfer):
     cluster, leader, _, member = transfer
-    client, put = leader.client(), message("PutRequest")(key=b"large", value=bytes(100_000))
+    client, put = leader.client(), message("PutRequest")(key=b"large", value=os.urandom(100_000))
     for _ in range(160):
         client.kv("Put", put)
     end = leader.status().raftIndex

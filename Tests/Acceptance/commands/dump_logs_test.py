@@ -9,10 +9,10 @@ import subprocess
 
 import pytest
 
-from framework.faults.damage import PUT, flip, last_record_end, put_many
 from framework.clients.rpc import Client
-from framework.members.servers import OURS, Server
 from framework.commands.tools import PROGRAMS, data_directory_of_fixture, golden, run
+from framework.faults.damage import PUT, flip, last_record_end, put_many
+from framework.members.servers import OURS, Server
 
 FIRST = "0000000000000000-0000000000000000.wal"
 
@@ -29,7 +29,7 @@ def three_segments(tmp_path_factory):
         server.start()
         client = Client(server.endpoint)
         for number in range(100):
-            client.kv("Put", PUT(key=b"large%03d" % number, value=bytes([number]) * 1_400_000))
+            client.kv("Put", PUT(key=b"large%03d" % number, value=os.urandom(1_400_000)))
         client.close()
         server.stop()
         copy = tmp_path_factory.mktemp("log") / "d"

@@ -43,7 +43,7 @@ def test_a_full_member_says_that_writes_fail_and_is_freed_in_the_console(page):
         store = Gateway(server)
         store.put("/small", "v")
         with pytest.raises(urllib.error.HTTPError, match="429"):
-            eventually(lambda: not store.put("/large", "x" * 200_000))
+            eventually(lambda: not store.put("/large", os.urandom(100_000).hex()))
         visit(page, store, "key=/small")
         expect(page.get_by_role("banner")).to_contain_text("Alarm NOSPACE")
         expect(page.locator("#banner")).to_contain_text("Writes fail")

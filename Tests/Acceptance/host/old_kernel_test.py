@@ -1,5 +1,6 @@
 """The programs with the system calls of Linux 3.10, the kernel of CentOS 7, and in sandboxes that lack others."""
 
+import os
 import pathlib
 import platform
 import subprocess
@@ -46,7 +47,7 @@ def test_a_member_takes_over_sends_a_slow_backup_and_returns_after_a_kill(tmp_pa
         server.binary = OURS
         client = Client(server.start(prefix=OLD_KERNEL).endpoint)
         for number in range(MEGABYTES):
-            client.kv("Put", message("PutRequest")(key=b"%d" % number, value=bytes(1_000_000)))
+            client.kv("Put", message("PutRequest")(key=b"%d" % number, value=os.urandom(1_000_000)))
         paused = begin(client)
         eventually(lambda: any("/snap/unnamed." in str(each) for each in listed(server, "fd/*", pathlib.Path.readlink)))
         (tmp_path / "backup.db").write_bytes(complete(*paused))

@@ -12,7 +12,7 @@ from framework.members.servers import OURS, REPOSITORY, Server
 FLAGS = REPOSITORY / "docs/operating/flags.md"
 METRICS = REPOSITORY / "docs/operating/metrics.md"
 # The format that each release writes. Never change a number: a new format needs a new release.
-FORMATS = {"1.1.0": 3, "1.2.0": 3, "1.3.0": 3, "1.4.0": 3, "1.5.0": 3, "1.6.0": 3}
+FORMATS = {"1.1.0": 3, "1.2.0": 3, "1.3.0": 3, "1.4.0": 3, "1.5.0": 3, "1.6.0": 3, "not released yet": 4}
 
 
 def test_the_pages_on_flags_and_metrics_are_current(tmp_path):
@@ -32,9 +32,12 @@ def test_the_program_its_metric_and_the_manual_name_one_release():
         assert f'\netcd_server_release{{release="{release}"}} 1\n' in server.start().get("/metrics")[1]
         first = json.loads(server.log_text().splitlines()[0])
         assert (first["release"], f"Git SHA: {first['git-sha']}") == (f"swift-etcd {release}", lines[1])
-        assert (server.data / "d/member/format").read_text().split()[0] == str(FORMATS[release])
-    assert f"\n| {release} | {FORMATS[release]} |" in (REPOSITORY / "docs/operating/upgrade.md").read_text()
-    assert f"\n## {release}\n" in (REPOSITORY / "docs/CHANGELOG.md").read_text()
+        written = int((server.data / "d/member/format").read_text().split()[0])
+    changelog = (REPOSITORY / "docs/CHANGELOG.md").read_text()
+    name = "not released yet" if "\n## Not released yet\n" in changelog else release
+    assert written == FORMATS[name]
+    assert f"\n| {name} | {written} |" in (REPOSITORY / "docs/operating/upgrade.md").read_text()
+    assert f"\n## {release}\n" in changelog
     files = [REPOSITORY / "README.md", *REPOSITORY.glob("docs/**/*.md"), *REPOSITORY.glob("conf/**/*.yaml")]
     named = r'(?:swift-etcd/etcd:|swift-etcd-v|swift-etcd |-swift\.|\nversion: |appVersion: |from: ")(\d+\.\d+\.\d+)'
     assert {found for each in files for found in re.findall(named, each.read_text())} == {release}

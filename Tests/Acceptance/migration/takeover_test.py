@@ -11,11 +11,11 @@ import time
 
 import pytest
 
-from framework.members.clusters import Cluster
-from framework.faults.damage import refused
-from framework.members.operations import both_ways, served, start_together
 from framework.clients.rpc import Client, message
 from framework.commands.tools import etcdctl
+from framework.faults.damage import refused
+from framework.members.clusters import Cluster
+from framework.members.operations import both_ways, served, start_together
 from framework.members.servers import OURS, REAL, REAL_3_4, Server
 from framework.migration.takeovers import FORMATS, database, hash_of, seen
 
@@ -248,7 +248,7 @@ def test_what_a_released_version_stored_opens_whole(archive, tmp_path):
         expected = json.loads((tmp_path / "seen.json").read_text())
         assert json.loads(json.dumps(seen(server))) == expected
         assert "rebuilt" not in server.log_text()
-        assert (tmp_path / "d/member/format").read_text() == ("4 4\n" if "-4" in archive.name else "3 3\n")
+        assert (tmp_path / "d/member/format").read_text() == "4 4\n"
         # The log and the snapshot are of that version, too.
         server.stop(signal.SIGTERM)
         database(server).unlink()

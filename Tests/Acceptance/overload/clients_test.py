@@ -191,6 +191,7 @@ def test_loops_and_memory_follow_the_control_group(tmp_path):
     server = Server(OURS)
     try:
         server.start(prefix=["unshare", "--mount", "sh", "-c", script, tmp_path])
-        assert len(loops(server)) == 1 and top(server)["members"][0]["inflightBytesMax"] == 32 << 20
+        # The loop keeps 288 KiB of its share for expanding values.
+        assert len(loops(server)) == 1 and top(server)["members"][0]["inflightBytesMax"] == (32 << 20) - (288 << 10)
     finally:
         server.remove()

@@ -10,8 +10,8 @@ import time
 import grpc
 import pytest
 
-from framework.faults.damage import PUT, count_keys, flip, put_many, refused, segments, snapshots, wait_until_logged
 from framework.clients.rpc import Client, message, outcome
+from framework.faults.damage import PUT, count_keys, flip, put_many, refused, segments, snapshots, wait_until_logged
 from framework.members.servers import OURS, Server
 
 PAGE = 4096
@@ -177,7 +177,7 @@ def test_a_missing_segment_of_the_log_is_named(tmp_path):
         server.start()
         client = Client(server.endpoint)
         for number in range(70):
-            client.kv("Put", PUT(key=b"key%d" % number, value=bytes(1_000_000)))
+            client.kv("Put", PUT(key=b"key%d" % number, value=os.urandom(1_000_000)))
         client.close()
         server.kill()
         last = segments(server)[-1]

@@ -143,7 +143,7 @@ def test_a_start_on_a_full_btrfs_purges_before_it_writes(tmp_path):
     with btrfs(tmp_path) as mount, Server(OURS, "--snapshot-count=40", data=mount) as server:
         client = Client(server.start().endpoint)
         for _ in range(250):
-            client.kv("Txn", message("TxnRequest")(failure=[{"request_put": {"key": b"k", "value": bytes(1_000_000)}}]))
+            client.kv("Txn", message("TxnRequest")(failure=[{"request_put": PUT(key=b"k", value=os.urandom(10**6))}]))
         put_many(server, 50)
         eventually(lambda: len(segments(server)) >= 4)
         expected = hash_of(client)

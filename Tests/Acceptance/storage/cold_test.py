@@ -11,7 +11,7 @@ import pytest
 
 from framework.clients.rpc import Client, message
 from framework.commands.doctor import findings
-from framework.faults.damage import count_keys, flip, flush, put_many, segments, snapshots, wait_until_logged
+from framework.faults.damage import count_keys, flip, flush, put_many, segments, snapshots, value_of, wait_until_logged
 from framework.host.control_groups import memory_cap
 from framework.host.page_cache import cached_bytes, database, evict, major_faults
 from framework.host.rights import needs_namespaces
@@ -221,7 +221,7 @@ def test_a_database_that_does_not_fit_is_served_and_doctor_says_so(rebooted):
             client = Client(rebooted.start(prefix=prefix).endpoint)
             for first in list(range(0, 300, 20)) * 2:
                 page = client.kv("Range", RANGE(key=b"key%06d" % first, range_end=b"l", limit=20), timeout=60).kvs
-                assert [pair.value for pair in page] == [bytes([(first + at) % 251]) * 500_000 for at in range(20)]
+                assert [pair.value for pair in page] == [value_of(first + at, 500_000) for at in range(20)]
             assert Metrics(rebooted)["etcd_disk_backend_cold"] == 1
             assert [each for each in findings(rebooted.endpoint) if "reads wait for the disk" in each["text"]]
         finally:

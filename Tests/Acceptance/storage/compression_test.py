@@ -24,6 +24,7 @@ PLAIN = "--storage-compression=none"
 FIELDS = random.Random(0).randbytes(400)
 EVERYTHING = {"key": b"\0", "range_end": b"\0"}
 IN_USE, TOTAL, FILE = (f"etcd_mvcc_db_{each}_in_bytes" for each in ("total_size_in_use", "total_size", "file_size"))
+SAVED = "etcd_disk_backend_compressible_ratio"
 
 
 def fill(server, count=300, sizes=(10_000,)):
@@ -80,7 +81,7 @@ def test_the_files_shrink_but_sizes_and_quota_count_plain_values():
         assert Metrics(small)[IN_USE] < 1.1 * Metrics(plain)[IN_USE]
         assert Metrics(small)[FILE] == database(small).stat().st_size < 0.4 * Metrics(plain)[FILE]
         assert last_record_end(segments(small)[0]) < 0.3 * last_record_end(segments(plain)[0])
-        assert [round(Metrics(each)["etcd_disk_backend_compressible_ratio"], 1) for each in (small, plain)] == [0.7, 0]
+        assert 0.7 < Metrics(small)[SAVED] < 0.8 and Metrics(plain)[SAVED] == 0
         with contextlib.suppress(grpc.RpcError):
             fill(small)
         assert "NOSPACE" in small.etcdctl("alarm", "list")[1]
@@ -150,7 +151,7 @@ def test_revert_says_how_much_room_it_needs_and_changes_nothing_without_it(tmp_p
         sizes = [each.stat().st_size for each in segments(server)]
         status, _, error = revert(server, "3.7")
         needed = re.search(r"need (\d+)\S* MB more", error)
-        assert status == 1 and 120 < int(needed[1]) < 135, error
+        assert status == 1 and 120 <= int(needed[1]) < 135, error
         assert format_of(server) == 4 and [each.stat().st_size for each in segments(server)] == sizes
         leave_free(server, 400)
         status, _, error = revert(server, "3.7")

@@ -32,7 +32,7 @@ def measure(binary, size):
             step = max(1, min(100, 300_000 // size))
             for first in range(0, len(numbers), step):
                 answer = client.kv("Txn", message("TxnRequest")(success=[
-                    {"request_put": {"key": b"/registry/%07d" % each, "value": bytes(size)}}
+                    {"request_put": {"key": b"/registry/%07d" % each, "value": os.urandom(size)}}
                     for each in numbers[first:first + step]]))
             return answer.header.revision
 

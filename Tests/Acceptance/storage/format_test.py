@@ -32,7 +32,7 @@ def assert_opens_whole(server, expected):
     assert json.loads(json.dumps(seen(server.start()))) == expected
     server.kill()
     assert "rebuilt" not in server.log_text()
-    assert formats(server) == (3, 2)
+    assert formats(server) == (4, 2)
     assert not list((server.data / "d/member").rglob("db.new*"))
 
 
@@ -61,9 +61,9 @@ def test_a_crash_or_a_full_disk_at_any_step_of_the_conversion_loses_nothing(tmp_
                 states.add(formats(server))
                 assert list(hash_of(server.start())) == expected[0], (calls, step)
                 server.kill()
-                assert formats(server) == (3, 2) and not list((server.data / "d/member").rglob("db.new*"))
+                assert formats(server) == (4, 2) and not list((server.data / "d/member").rglob("db.new*"))
         assert "rebuilt" not in server.log_text()
-    assert states == {(1, 1), (3, 1), (3, 2)}
+    assert states == {(1, 1), (4, 1), (4, 2)}
 
 
 @needs_namespaces
@@ -73,7 +73,7 @@ def test_without_space_for_the_conversion_the_directory_stays_as_it_is(tmp_path)
         before = database(server).read_bytes()
         leave_free(server, 0.5)
         needed = space_asked_for(server)
-        assert "cannot convert the database to format 3" in server.log_text()
+        assert "cannot convert the database to format 4" in server.log_text()
         assert formats(server) == (1, 1) and database(server).read_bytes() == before
         leave_free(server, needed)
         assert_opens_whole(server, expected)
@@ -106,7 +106,7 @@ def test_the_tools_show_the_same_of_both_formats_and_convert_nothing(tmp_path):
         assert run("etcdutl", "defrag", "--data-dir", directory)[0] == 0
         assert run("etcdutl", "migrate", "--data-dir", directory, "--target-version", "3.6")[0] == 0
         assert run("etcdutl", "snapshot", "restore", directory, "--data-dir", tmp_path / "restored")[0] == 0
-        assert (tmp_path / "restored/member/format").read_text() == "3 3\n"
+        assert (tmp_path / "restored/member/format").read_text() == "4 4\n"
         assert formats(server) == (1, 1) and shown(directory) == before
         assert_opens_whole(server, expected)
         # The log had some more keys.

@@ -67,7 +67,7 @@ def test_a_member_without_a_byte_for_its_log_says_what_it_needs(tmp_path):
         put_many(server.start(), 5)
         leave_free(server, 0)
         client = Client(server.endpoint)
-        assert outcome(client.kv, "Put", PUT(key=b"large", value=bytes(100_000)))[0] != "ok"
+        assert outcome(client.kv, "Put", PUT(key=b"large", value=os.urandom(100_000)))[0] != "ok"
         client.close()
         server.process.wait(timeout=30)
         leave_free(server, int(re.search(r"a start needs (\d+) MB", server.log_text())[1]))

@@ -6,7 +6,7 @@ import subprocess
 import pytest
 
 from framework.clients.rpc import Client, message
-from framework.faults.damage import PUT, put_many
+from framework.faults.damage import PUT, put_many, value_of
 from framework.host.page_cache import evict
 from framework.members.metrics import Metrics
 from framework.members.servers import OURS, REAL, TEST_PROGRAMS, Server, eventually
@@ -38,7 +38,7 @@ def test_values_are_read_once_where_only_a_map_fills_the_page_cache(binary, mode
         evict(server)
         client, before = Client(server.endpoint), read_bytes(server)
         for number in range(KEYS):
-            assert client.kv("Range", RANGE(key=b"key%06d" % number)).kvs[0].value == bytes([number]) * SIZE
+            assert client.kv("Range", RANGE(key=b"key%06d" % number)).kvs[0].value == value_of(number, SIZE)
         assert 0.5 < (read_bytes(server) - before) / (KEYS * SIZE) < 2
 
 
@@ -78,5 +78,5 @@ def test_a_previous_pair_on_that_disk_holds_up_only_its_watcher(hanging, model):
         client.kv("Put", PUT(key=b"key000050", value=value))
         assert next(other).events[0].kv.value == value
     pathlib.Path(model["HANG_WHILE"]).unlink()
-    for previous in (bytes([50]) * SIZE, *values[:2]):
+    for previous in (value_of(50, SIZE), *values[:2]):
         assert [event.prev_kv.value for event in next(waiting).events] == [previous]

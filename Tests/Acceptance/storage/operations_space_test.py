@@ -1,22 +1,23 @@
 """No space: the quota is used up, or the disk is full; by etcd's etcdctl, while clients write."""
 
 import json
+import os
 import shutil
 import subprocess
 import time
 
 import pytest
 
+from framework.host.rights import needs_namespaces
 from framework.members.clusters import Cluster
 from framework.members.operations import both_ways, served, start_together
-from framework.host.rights import needs_namespaces
 
 
 def write_until_refused(cluster, size=100_000):
     """Puts large values until one fails; what etcdctl said."""
     deadline = time.monotonic() + 120
     while time.monotonic() < deadline:
-        status, _, errors = cluster.members[0].etcdctl("put", "large", stdin="x" * size)
+        status, _, errors = cluster.members[0].etcdctl("put", "large", stdin=os.urandom(size // 2).hex())
         if status != 0:
             return errors
     raise AssertionError("everything was written")

@@ -3,6 +3,7 @@
 import contextlib
 import itertools
 import json
+import os
 import time
 
 import grpc
@@ -12,7 +13,7 @@ from framework.members.clusters import Cluster
 from framework.members.servers import OURS, REAL, eventually
 from framework.migration.moving import insist
 
-QUOTA = 8 << 20
+QUOTA, VALUE = 8 << 20, os.urandom(200_000)
 LIMITED = f"--quota-backend-bytes={QUOTA}"
 
 
@@ -30,7 +31,7 @@ def fill(member):
     with contextlib.closing(member.client()) as client:
         for number in itertools.count():
             with contextlib.suppress(grpc.RpcError):
-                client.kv("Put", message("PutRequest")(key=b"k%04d" % number, value=bytes(200_000)))
+                client.kv("Put", message("PutRequest")(key=b"k%04d" % number, value=VALUE))
             if has_alarm(member):
                 return
 
@@ -65,7 +66,7 @@ def test_a_full_cluster_that_is_emptied_shrinks_member_by_member_and_takes_write
         times = [moment for span in sorted(map(defragmentation, cluster.members)) for moment in span]
         assert times == sorted(times)
         call(first, "Put", message("PutRequest")(key=b"again"))
-        assert call(first, "Range", message("RangeRequest")(key=b"k0000")).kvs[0].value == bytes(200_000)
+        assert call(first, "Range", message("RangeRequest")(key=b"k0000")).kvs[0].value == VALUE
 
 
 def test_beside_etcd_the_alarm_stays_and_without_the_flag_nothing_shrinks():

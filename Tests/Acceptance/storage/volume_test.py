@@ -42,8 +42,8 @@ def overwrite(server, keys, size, rounds):
     return revision
 
 
-def write_only_wal(server, megabytes, value=bytes(MB)):
-    client = Client(server.endpoint)
+def write_only_wal(server, megabytes, value=None):
+    client, value = Client(server.endpoint), value or os.urandom(MB)
     for _ in range(megabytes):
         client.kv("Txn", message("TxnRequest")(failure=[{"request_put": {"key": b"k", "value": value}}]))
     put(client, b"last")
@@ -154,9 +154,9 @@ def test_a_wal_is_expanded_only_if_all_of_it_fits_and_leaves_room(tmp_path):
 
 def test_a_segment_of_values_that_shrink_a_hundredfold_ends_by_its_plain_size():
     with Server(OURS) as server:
-        write_only_wal(server.start(), 150)
+        write_only_wal(server.start(), 150, bytes(MB))
         server.kill()
-        expected = write_only_wal(server.start(), 150)
+        expected = write_only_wal(server.start(), 150, bytes(MB))
         server.kill()
         assert len(segments(server)) == 2 and segments(server)[0].stat().st_size < 3 * MB
         assert hash_of(Client(server.start().endpoint)) == expected
@@ -165,7 +165,7 @@ def test_a_segment_of_values_that_shrink_a_hundredfold_ends_by_its_plain_size():
 @pytest.mark.slow(keep=1)
 def test_a_long_wal_is_not_held_in_memory_by_a_start_or_a_rebuild():
     with Server(OURS) as server:
-        write_only_wal(server.start(), 450)
+        write_only_wal(server.start(), 450, bytes(MB))
         server.stop()
         assert peak_memory(server.start()) < 300 * MB
         assert_is_rebuilt(server)
@@ -259,7 +259,7 @@ def test_a_start_without_inodes_removes_spares_first(tmp_path):
 
 def test_a_start_without_lz4_removes_the_segments_that_it_would_expand_a_hundredfold():
     with Server(OURS, "--max-wals=2") as server:
-        expected = write_only_wal(server.start(), 540)
+        expected = write_only_wal(server.start(), 540, bytes(MB))
         server.stop()
         server.flags.append(PLAIN)
         server.start().logged("has format 3 again")

@@ -12,6 +12,19 @@ import Testing
         #expect(pending.changes == Array(roles.suffix(2)))
     }
 
+    /// At a start the apply thread may be quicker than the flush thread.
+    @Test func `what was applied before the flusher was made reaches the database`() throws {
+        let scratch = Scratch()
+        defer { withExtendedLifetime(scratch) {} }
+        let keyspace = try Keyspace(in: scratch)
+        for key in ["a", "a", "b"] { keyspace.put(key, "1") }
+        try keyspace.compact(at: 3)
+        keyspace.enqueueFlush([], position: 4)
+        var flusher = Flusher(keyspace)
+        try drain(keyspace, &flusher, position: 4)
+        #expect(try keyspace.environment.read().count(.key) == 2)
+    }
+
     @Test func `only what was enqueued is in the database, with the changes of other buckets`() throws {
         let scratch = Scratch()
         defer { withExtendedLifetime(scratch) {} }

@@ -108,7 +108,7 @@ struct DataFormat {
     /// new file is renamed over the old one. After a crash or with a full disk before 2 the earlier release
     /// still starts; before 3 the next start begins again.
     mutating func convert(_ environment: Environment, logger: Logger) throws(BootError) {
-        let (new, space) = (environment.compression == nil ? FormatFile.plain : number, directory.space)
+        let (new, space) = (environment.compression == nil ? FormatFile.plain : Self.newest, directory.space)
         let path: Logger.Metadata = ["path": "\(environment.path)"]
         logger.info("converting the database to format \(new)", metadata: path)
         let failure = "cannot convert the database to format \(new)"

@@ -10,23 +10,18 @@ import Transfer
 /// Raft begins with all entries in memory that the database lacks. After a rebuild those are all since the
 /// newest snapshot, which may be gigabytes.
 extension DirectoryRecovery {
-    /// The newest segments that are left to Raft, if its memory allows. A crash seldom leaves the database
-    /// further behind.
-    private static let segmentsLeft = 2
-
     /// The entry up to which the WAL is applied beforehand. Nil if the database is not far behind.
+    ///
+    /// The plain bytes of two segments are left to Raft, if its memory allows. A crash seldom leaves the
+    /// database further behind.
     func endOfReplay(for plan: StartPlan, _ survey: DirectorySurvey) -> EntryID? {
+        let left = MemoryBudget.own[.entries] < logOptions.segmentSize ? 0 : 2 * Int(logOptions.segmentSize)
         guard skipsOldSegments, case .keep = plan.log, plan.mark == nil, let log = survey.outline,
-            let names = try? DurableLog.segmentNames(in: directory.wal, disk: disk)
+            let index = log.index(followedBy: left)
         else { return nil }
-        let applied = survey.state(after: plan.database).consistentIndex
-        let behind = names.filter { $0.firstIndex > applied }
-        let holdsNoSegment = MemoryBudget.own[.entries] < logOptions.segmentSize
-        var end = log.state.commit
-        if !holdsNoSegment {
-            guard behind.count > Self.segmentsLeft else { return nil }
-            end = min(end, behind[behind.count - Self.segmentsLeft].firstIndex)
-        }
+        let (applied, end) = (
+            survey.state(after: plan.database).consistentIndex, min(log.state.commit, index)
+        )
         return log.term(at: end).flatMap { end > applied + 1 ? EntryID(term: $0, index: end) : nil }
     }
 

@@ -109,7 +109,8 @@ package struct DirectoryRecovery {
         }
         // Nobody has the file open when it is replaced.
         if case .keep = plan.database, endOfReplay(for: plan, survey) == nil {} else { opened = nil }
-        if isCompressing { try format.declare(FormatFile.compressed) }
+        // A database of format 1 gets the number when it is converted.
+        if isCompressing, opened?.environment.format != .plain { try format.declare(FormatFile.compressed) }
         var boot = try carryOut(plan, survey) { () throws(BootError) in
             if let opened { opened } else { try opener.openAsIs() }
         }

@@ -67,6 +67,13 @@ struct ServiceChecker {
             let connection = call.connection, connection.isOpen,
             max(connection.slowUntil, connection.heldBackUntil, connection.member.disturbedUntil) < call.began
         else { return nil }
+        // A member that heals serves nobody. Its loops learn of the end with their next tick.
+        let member = connection.member
+        if member.isHealing
+            || member.lastHealing != .start && member.lastHealing + 2 * cluster.scenario.tick >= call.began
+        {
+            return nil
+        }
         let waited = cluster.now - call.began
         let forDisk = connection.member.running?.loop.records.slowReadTime(
             of: connection.peer, within: call.began..<cluster.now)

@@ -49,7 +49,9 @@ final class Member {
     /// True once a `DamageDrill` has damaged its database.
     var hasFlippedBit = false
     /// True from a damage until the member runs and is whole.
-    var isHealing = false
+    var isHealing = false { didSet { if oldValue { lastHealing = cluster.now } } }
+    /// When its last healing ended.
+    private(set) var lastHealing = Moment.start
     /// True while it is started with --force-new-cluster.
     var isForced = false
     /// True while it is started with --initial-cluster-state=auto.

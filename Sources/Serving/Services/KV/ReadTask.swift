@@ -200,6 +200,8 @@ final class ReadTask: ScheduledTask, MessageSource {
 
     /// Has to be called at every tick while the task is paused.
     func tick() {
+        // The spool's disk may have ended a stall, however long that was.
+        defer { if readyBytes > 0 { becameReady.take()?() } }
         followConnection()
         if call.isWindowClosed { offerMemory() }
         guard wantsSpool, let reader, let stalledSince, let space = service.context.spoolSpace else { return }
@@ -214,8 +216,6 @@ final class ReadTask: ScheduledTask, MessageSource {
             self.reader = SpoolingReader(reader, unsent: unsent, pieceBytes: max(1, pieceBytes), in: space)
         }
         resumeIfUnblocked()
-        // The spool's disk may have ended a stall.
-        if readyBytes > 0 { becameReady.take()?() }
     }
 
     private func deliver(_ size: Int, from reader: any MessageReader) throws(MVCCError) {

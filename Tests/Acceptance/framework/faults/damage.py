@@ -1,5 +1,6 @@
 """What the tests of damage share: filling a server, finding its files, flipping bits, and being refused."""
 
+import random
 import time
 
 import google_crc32c
@@ -11,10 +12,15 @@ from framework.members.servers import eventually
 PUT = message("PutRequest")
 
 
+def value_of(number, size):
+    """A value that could be compressed is noise, so that it takes its room in the files."""
+    return bytes([number % 251]) * size if size < 1000 else random.Random(number).randbytes(size)
+
+
 def put_many(server, count, size=100):
     client = Client(server.endpoint)
     for number in range(count):
-        client.kv("Put", PUT(key=b"key%06d" % number, value=bytes([number % 251]) * size))
+        client.kv("Put", PUT(key=b"key%06d" % number, value=value_of(number, size)))
     client.close()
 
 

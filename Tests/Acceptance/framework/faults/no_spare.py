@@ -1,5 +1,6 @@
 """Members whose snapshots and WAL could not rebuild their database, and one flipped bit in that."""
 
+import os
 import shutil
 
 from framework.clients.rpc import Client, message
@@ -23,7 +24,7 @@ def outgrow(member):
     """Writes until the first segment of its WAL is purged. All keys are written behind that."""
     client = Client(member.endpoint)
     for _ in range(66):
-        client.kv("Txn", message("TxnRequest")(failure=[{"request_put": {"key": b"k", "value": bytes(1_000_000)}}]))
+        client.kv("Txn", message("TxnRequest")(failure=[{"request_put": {"key": b"k", "value": os.urandom(10**6)}}]))
     for key, value in (b"victim", OLD), (b"victim", b"new"), (b"present", PRESENT):
         client.kv("Put", PUT(key=key, value=value))
     put_many(member, COUNT - 2, size=101)
