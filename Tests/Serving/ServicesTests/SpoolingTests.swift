@@ -100,6 +100,18 @@ import Testing
         #expect(readsAll())
     }
 
+    @Test func `a Range goes on after a stall of its spool that has outlasted the patience`() throws {
+        let space = Space(.none)
+        let member = try TestMember(window: 1000, spool: space)
+        let readsAll = try beginAnswer(.range, at: member)
+        space.stalls.store(true, ordering: .relaxed)
+        #expect(!readsAll())
+        member.advance(.seconds(31))
+        space.stalls.store(false, ordering: .relaxed)
+        member.advance(.milliseconds(200))
+        #expect(readsAll())
+    }
+
     @Test(arguments: [EtcdAPI.Method.rangeStream, .watch], [28, 31])
     func `a stream that is left unread gives its spool up after 30 s`(method: EtcdAPI.Method, seconds: Int)
         throws

@@ -1,5 +1,6 @@
 """What the tests of damage share: filling a server, finding its files, flipping bits, and being refused."""
 
+import base64
 import random
 import time
 
@@ -14,7 +15,9 @@ PUT = message("PutRequest")
 
 def value_of(number, size):
     """A value that could be compressed is noise, so that it takes its room in the files."""
-    return bytes([number % 251]) * size if size < 1000 else random.Random(number).randbytes(size)
+    if size < 1000:
+        return bytes([number % 251]) * size
+    return base64.b64encode(random.Random(number).randbytes(size))[:size]
 
 
 def put_many(server, count, size=100):
