@@ -95,7 +95,7 @@ def fill_until_reuse(member):
     with contextlib.ExitStack() as stack:
         client = stack.enter_context(contextlib.closing(member.client()))
         for number in range(600):
-            revision = client.kv("Put", PUT(key=b"large", value=b"v" * 1_000_000)).header.revision
+            revision = client.kv("Put", PUT(key=b"large", value=os.urandom(1_000_000))).header.revision
             if number % 5 == 0:
                 client.compact(revision)
             # The number of an open file is given to no other.

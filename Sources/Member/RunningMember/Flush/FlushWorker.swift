@@ -118,11 +118,8 @@ package struct FlushWorker: ~Copyable {
         let began = now
         let report = try flusher.compact()
         sliceDue = began + slicePause * (report.sliceShare ?? 1)
-        // In a stream of writes the next flush is near. One for the compaction alone would write the pages of
-        // the tree and of the free list once more.
-        let isDue = report.isFlushDue && backlogs.pacer.load != .heavy
         // The compaction has gone if the database was replaced, whose sizes have to be published then.
-        isFlushWanted = isDue || !report.hasMore
+        isFlushWanted = report.isFlushDue || !report.hasMore
         return report
     }
 

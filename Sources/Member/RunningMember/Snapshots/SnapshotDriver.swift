@@ -132,9 +132,8 @@ package final class SnapshotDriver {
     /// False when the file has to be given up.
     package var mayGoOn: Bool { !worker.isStopping && !worker.mustGiveUp && draft?.pace.hasRoom == true }
 
-    /// `written` gives the result of the dump, or nil for a file that was given up. Returns the pause before
-    /// the next file.
-    package func endFile(_ written: () throws -> SnapshotWriter?) -> Duration {
+    /// `written` gives the result of the dump, or nil for a file that was given up.
+    package func endFile(_ written: () throws -> SnapshotWriter?) {
         do {
             if let writer = try written() {
                 saved(try writer.finish())
@@ -147,7 +146,7 @@ package final class SnapshotDriver {
             fail(error)
         }
         links.switchboard.deliver(&outbox)
-        return draft.take()?.pace.end(isAwaited: worker.isAwaited) ?? .zero
+        draft.take()?.pace.end()
     }
 
     private func saved(_ summary: SnapshotSummary) {
@@ -179,13 +178,12 @@ package final class SnapshotDriver {
             turn()
             while beginFile() {
                 var timer = StepTimer()
-                let gap = endFile {
+                endFile {
                     try dump { size in
                         rest(pause(afterReading: size, processorTime: timer.lap()))
                         return mayGoOn
                     }
                 }
-                rest(gap)
             }
         }
     }

@@ -59,7 +59,7 @@ extension Member {
             "member \(place) needs its WAL since \(last.rawValue) at rest")
     }
 
-    /// Goes on with the file: writes it, lets a step pass, finishes it, or ends the rest behind it.
+    /// Goes on with the file: writes it, lets a step pass, finishes it, or turns to the next.
     func advanceDraft(_ running: Running) {
         if exchange(&running.holdsImage, with: false) { return dump(running) }
         guard running.draft != nil else {
@@ -82,7 +82,8 @@ extension Member {
 
     private func endFile(_ running: Running, _ written: () throws -> SnapshotWriter?) {
         running.draftSteps = []
-        plan(.snapshotDrafted(running.boot), in: running.snapshots.endFile(written).delay)
+        running.snapshots.endFile(written)
+        plan(.snapshotDrafted(running.boot), in: Duration.zero.delay)
     }
 
     /// Sends a snapshot message with the bytes of its file, in etcd's form if either member plays etcd.
