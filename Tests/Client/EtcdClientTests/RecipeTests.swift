@@ -53,7 +53,10 @@ private func history() async throws -> FakeServer {
         }
     }
 
-    @Test func `a state that is kept is stale while its view has no member`() async throws {
+    /// The tests beside it may hold every thread for minutes.
+    @Test(.timeLimit(.minutes(15))) func `a state that is kept is stale while its view has no member`()
+        async throws
+    {
         let (watches, returns) = (Record<Bool>(), Record<Bool>())
         let server = try await FakeServer.start { question in
             guard question.method == Method.watch.path else { return try .message(RangeResponse()) }
@@ -67,8 +70,7 @@ private func history() async throws -> FakeServer {
         let following = Task { for try await state in view { _ = states.append(state) } }
         defer { following.cancel() }
         func becomes(stale: Bool) async -> Bool {
-            let deadline = ContinuousClock.now + .seconds(30)
-            while states.all.first?.isStale != stale, .now < deadline { await Task.yield() }
+            while states.all.first?.isStale != stale, !Task.isCancelled { await Task.yield() }
             return states.all.first?.isStale == stale
         }
         #expect(await becomes(stale: true))
