@@ -9,8 +9,9 @@ import time
 
 import pytest
 
-from framework.members.clusters import NamespaceCluster, in_own_network
 from framework.clients.rpc import Client, message
+from framework.faults.damage import put_many
+from framework.members.clusters import NamespaceCluster, in_own_network
 from framework.members.servers import OURS, REPOSITORY, Server
 
 TABLES = sorted((REPOSITORY / "Sources/Member/DaemonConfiguration").glob("FlagTable*.swift"))
@@ -141,13 +142,14 @@ def fields(data):
 def test_a_profile_names_what_the_processors_do():
     with Server(OURS, "--enable-pprof") as server:
         url = f"http://{server.start().endpoint}/debug/pprof"
+        put_many(server, 500)
         taking = subprocess.Popen(["curl", "-s", f"{url}/profile?seconds=2"], stdout=subprocess.PIPE)
         time.sleep(0.5)
         assert "already in use" in server.get("/debug/pprof/profile?seconds=1")[1]
         client = Client(server.endpoint)
         while taking.poll() is None:
             # No Put: on a slow disk the processors would have little to do.
-            client.kv("Range", message("RangeRequest")(key=b"k"))
+            client.kv("Range", message("RangeRequest")(key=b"k", range_end=b"l", sort_target="VALUE", keys_only=True))
         profile = list(fields(taking.communicate()[0]))
         texts = [value.decode() for number, value in profile if number == 6]
         samples = [dict(fields(value)) for number, value in profile if number == 2]
