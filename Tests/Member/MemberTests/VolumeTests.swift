@@ -122,6 +122,18 @@ private final class SmallMember {
         #expect(member.files == [400] && member.canRebuild)
     }
 
+    @Test func `writes that outrun a snapshot never wait for it`() throws {
+        let member = try SmallMember()
+        let pacer = member.backlogs.pacer
+        var pace = SnapshotPace(member.backlogs, for: member.rig.worker)
+        for _ in 0..<1000 where !member.rig.worker.mustGiveUp {
+            pacer.applied(bytes: 4 * unit)
+            _ = pace.pause(afterReading: unit, processorTime: .milliseconds(1), isAwaited: false)
+            try #require(pacer.workAtBound == nil && pacer.backlog == 0)
+        }
+        #expect(member.rig.worker.mustGiveUp)
+    }
+
     @Test func `a WAL that is kept whole can rebuild the database under any load`() throws {
         let member = try SmallMember(walsMax: 0)
         try member.write(200, at: 100)

@@ -8,6 +8,7 @@ import Store
 struct ServiceChecker {
     /// More than the largest pair of a run with the one before it. No limit splits a pair.
     private static let pairBytesMax = 1_400
+    private static let healingText = "etcdserver: member is healing from damage; ask another member"
 
     unowned let cluster: Cluster
 
@@ -69,8 +70,10 @@ struct ServiceChecker {
         else { return nil }
         // A member that heals serves nobody. Its loops learn of the end with their next tick.
         let member = connection.member
-        if member.isHealing
-            || member.lastHealing != .start && member.lastHealing + 2 * cluster.scenario.tick >= call.began
+        let wasHealing =
+            member.lastHealing != .start && member.lastHealing + 2 * cluster.scenario.tick >= call.began
+        if member.isHealing || wasHealing,
+            call.isSentOn || call.status?.message == Self.healingText
         {
             return nil
         }
