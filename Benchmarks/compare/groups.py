@@ -23,6 +23,7 @@ import watches
 import zones
 from rows import Sheet
 from run import Options
+from wide.survey import survey
 
 
 @dataclasses.dataclass
@@ -61,6 +62,7 @@ RECORDED = {
     "tls": Group("One member with TLS, beside etcd and beside itself without.", secure.price),
     "transactions": Group("Txn, and Range of 1000 keys, on one member.", one_member.transactions_and_ranges),
     "fan-out": Group("Many watchers.", watches.fan_out),
+    "wide": cold_group("Each feature through each interface, at two sizes.", survey),
 }
 # These run only when --only names them, and only print their rows.
 ON_REQUEST = {

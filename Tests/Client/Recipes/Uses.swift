@@ -6,6 +6,7 @@ struct Uses {
     let client: Client
 
     func run(_ name: String, _ number: Int) async throws {
+        if let work = TimedWork(rawValue: name) { return print(try await work.run(number, with: client)) }
         switch name {
         case "workers":
             try await concurrently(number) {
