@@ -176,7 +176,7 @@ subject(
         module("Pacing", ["CPlatform"]),
         module("Backend", ["Pacing", "FileOwner", "CLMDB", "CLZ4", "CPlatform"]),
         module("Bolt", ["Wire", "CPlatform"]),
-        module("MVCC", ["Pacing", "Backend", "Wire", "CPlatform", "Scheduling", deque]),
+        module("MVCC", ["Pacing", "Backend", "Wire", "CPlatform", "Scheduling", deque, heap]),
         module(
             "Journal",
             [

@@ -84,6 +84,7 @@ package struct ServicesContext: Sendable {
     /// --audit-log.
     package var audit: AuditTrail?
     let sortRoom: SortRoom
+    let longKeyRoom = LongKeyRoom()
 
     var compatibility: Compatibility { Compatibility(membership, programs: engine.peerPrograms) }
 

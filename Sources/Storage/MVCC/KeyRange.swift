@@ -1,6 +1,6 @@
 /// The keys a request names, by etcd's convention of key and range_end.
-package struct KeyRange: Sendable, Equatable {
-    package enum End: Sendable, Equatable {
+package struct KeyRange: Sendable, Hashable {
+    package enum End: Sendable, Hashable {
         /// Just `start`.
         case single
         /// `start` and everything above.
@@ -23,6 +23,11 @@ package struct KeyRange: Sendable, Equatable {
     package init(key: [UInt8]) {
         start = key
         end = .single
+    }
+
+    /// The bytes of both bounds.
+    package var byteCount: Int {
+        if case .key(let end) = end { start.count + end.count } else { start.count }
     }
 
     /// The end as a request names it.

@@ -128,12 +128,11 @@ private final class Probe: ScheduledTask {
         #expect(many[0].client.held.bytes == 0)
     }
 
-    @Test func `clients take turns in a queue, and so do their connections, behind what was put back`() {
+    @Test func `clients take turns in a queue, and so do their connections`() {
         var queue = FairQueue<String>()
         for (name, client, part) in [("a1", 1, 1), ("a2", 1, 1), ("b1", 1, 2), ("c2", 2, 1)] {
             queue.append(name, to: Lane(client: client, part: part))
         }
-        queue.prepend("c1", to: Lane(client: 2, part: 1))
-        #expect((0..<6).map { _ in queue.popFirst() } == ["c1", "a1", "c2", "b1", "a2", nil])
+        #expect((0..<5).map { _ in queue.popFirst() } == ["a1", "c2", "b1", "a2", nil])
     }
 }

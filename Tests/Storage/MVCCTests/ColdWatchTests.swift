@@ -68,7 +68,7 @@ private final class SlowDisk: RecordCache {
 
     @Test func `history on the disk holds up no other history, and is read once for all who want it`() throws
     {
-        let old = (0..<10).map { _ in stage.watch("a", from: 2) }
+        let old = (0..<100).map { _ in stage.watch("a", from: 2) }
         let recent = stage.watch("c", from: 4)
         try stage.advance()
         #expect(stage.sink.order == [recent] && disk.reads.count == 1)

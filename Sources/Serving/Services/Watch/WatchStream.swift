@@ -31,6 +31,7 @@ final class WatchStream: GRPCHandler, ScheduledTask {
         var mayFragment: Bool
         /// The revision of the store when it was created. Events up to it are history.
         var created: Int64
+        var share: LongKeyRoom.Share?
     }
 
     unowned let service: WatchService
@@ -120,7 +121,7 @@ final class WatchStream: GRPCHandler, ScheduledTask {
         case .cancel(let id): cancel(id)
         case .progress:
             progressRequests += 1
-            if looksLeft > 0 { reportProgress() }
+            if looksLeft > 0 || service.watchers.hub.isKnownToBeCurrent(call.id) { reportProgress() }
         case .unknown: break
         }
     }
@@ -144,13 +145,11 @@ final class WatchStream: GRPCHandler, ScheduledTask {
 
     private func create(_ creation: WatchCreation) {
         hasCancelledAll = false
-        if let reason = refusal(of: creation) {
-            var answer = response(revision: service.context.keyspace.currentRevision, id: -1)
-            answer.appendField(WatchResponse.Field.created, true)
-            answer.appendField(WatchResponse.Field.canceled, true)
-            answer.appendField(WatchResponse.Field.cancelReason, Array(reason.utf8))
-            service.responder.noteWatches(1, of: call, .refused)
-            return send(answer)
+        if let reason = refusal(of: creation) { return refuse(because: reason) }
+        var share: LongKeyRoom.Share?
+        if case let size = creation.key.count + creation.rangeEnd.count, size > LongKeyRoom.freeBytes {
+            share = LongKeyRoom.Share(of: service.context.longKeyRoom, bytes: size)
+            if share == nil { return refuse(because: LongKeyRoom.refusal) }
         }
         let id = creation.watchID == 0 ? drawID() : creation.watchID
         compactedIDs.remove(id)
@@ -161,10 +160,19 @@ final class WatchStream: GRPCHandler, ScheduledTask {
             options, for: .stream(.passUnretained(self), id: id))
         watching[id] = Watching(
             watcher: watcher, notifiesProgress: creation.notifiesProgress, mayFragment: creation.mayFragment,
-            created: current)
+            created: current, share: share)
         if creation.mayFragment { hasAskedForFragments = true }
         var answer = response(revision: current, id: id)
         answer.appendField(WatchResponse.Field.created, true)
+        send(answer)
+    }
+
+    private func refuse(because reason: String) {
+        var answer = response(revision: service.context.keyspace.currentRevision, id: -1)
+        answer.appendField(WatchResponse.Field.created, true)
+        answer.appendField(WatchResponse.Field.canceled, true)
+        answer.appendField(WatchResponse.Field.cancelReason, Array(reason.utf8))
+        service.responder.noteWatches(1, of: call, .refused)
         send(answer)
     }
 
@@ -208,12 +216,11 @@ final class WatchStream: GRPCHandler, ScheduledTask {
     private func reportProgress() {
         let count = progressRequests
         progressRequests = 0
-        looksLeft -= watching.count
         // This comes first, so that the answer is not older than what the client may have read.
         service.catchUp()
-        guard call.isOpen,
-            let revision = service.watchers.hub.progressRevision(watching.values.lazy.map(\.watcher))
-        else { return }
+        let (hub, watchers) = (service.watchers.hub, watching.values.lazy.map(\.watcher))
+        if !hub.isKnownToBeCurrent(call.id) { looksLeft -= watching.count }
+        guard call.isOpen, let revision = hub.progressRevision(watchers, of: call.id) else { return }
         let answer = response(revision: revision, id: -1)
         for _ in 0..<count { send(answer) }
     }

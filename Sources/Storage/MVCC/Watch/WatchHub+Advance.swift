@@ -1,7 +1,7 @@
 import Scheduling
 import Wire
 
-/// Reads whole revisions of the log, for all synced watchers or for a party of lagging ones.
+/// Reads whole revisions of the log, for all synced watchers or for some lagging ones.
 extension WatchHub {
     /// Does a limited amount of work, and returns whether there is more. `sink` has received the events
     /// before that. None of them is of a revision above `newest`.
@@ -85,10 +85,9 @@ extension WatchHub {
         case lagging
 
         func includes(_ watcher: Watcher, at main: Int64) -> Bool {
-            if case .lagging(let next) = watcher.progress {
-                main >= next
-            } else {
-                main >= watcher.firstRevision
+            switch watcher.progress {
+            case .lagging(let next), .sweeping(let next): main >= next
+            default: main >= watcher.firstRevision
             }
         }
     }

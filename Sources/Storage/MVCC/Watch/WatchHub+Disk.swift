@@ -1,45 +1,61 @@
+import Scheduling
+
 /// Lets only those watchers wait for the disk whose own records are not in memory.
 extension WatchHub {
-    /// The turns or the survey that wait for one read.
+    /// The turns that wait for one read.
     struct TurnsAtDisk {
         /// While so many reads are under way, all lagging watchers wait for one of them to end.
         static let countMax = 64
 
         var wait: DiskWait
-        let turns: [DrawnTurn]
-        let survey: Survey?
+        /// The revision whose records are missing, if other watchers can tell that they need them too.
+        var revision: Int64?
+        /// Set if only the previous pairs in this range are.
+        var pairs: KeyRange?
+        var watchers: [WatcherID] = []
+        var isOfSweep = false
     }
 
     var canGiveTurn: Bool {
-        survey != nil || hasTurns && atDisk.count < TurnsAtDisk.countMax
-            || atDisk.contains(where: \.wait.isOver)
+        !turns.isEmpty && atDisk.count < TurnsAtDisk.countMax || atDisk.contains(where: \.wait.isOver)
     }
 
-    /// Runs one step for lagging watchers, and sets those aside for which it lacks records. A turn whose
-    /// records have arrived is passed to the step, so that they are used before the kernel takes them again.
-    func attemptTurn(_ step: (DrawnTurn?) throws(MVCCError) -> Void) throws(MVCCError) {
-        var (wait, resumed) = (DiskWait(), DrawnTurn?.none)
-        if survey == nil, let place = atDisk.firstIndex(where: \.wait.isOver) {
-            let arrived = atDisk.remove(at: place)
-            (wait, resumed, survey) = (arrived.wait, arrived.turns.first, arrived.survey)
-            unusedTurns += arrived.turns.dropFirst()
+    /// Gives one turn, and sets it aside if it lacks records. A turn whose records have arrived comes first,
+    /// so that they are used before the kernel takes them again.
+    func attemptTurn(_ step: (WatcherID) throws(MVCCError) -> Void) throws(MVCCError) {
+        var arrived = atDisk.firstIndex(where: \.wait.isOver).map { atDisk.remove(at: $0) }
+        let resumed = arrived?.watchers.popLast()
+        giveTurnsBack(to: arrived?.watchers ?? [])
+        guard let id = arrived == nil ? turns.popFirst() : resumed else { return }
+        if let place = atDisk.firstIndex(where: { !$0.wait.isOver && needs(id, $0) }) {
+            work += Cost.step
+            return atDisk[place].watchers.append(id)
         }
-        let isDone = try wait.attempt(through: reader) { () throws(MVCCError) in try step(resumed) } != nil
-        if isDone { return }
+        var wait = arrived?.wait ?? DiskWait()
+        if try wait.attempt(through: reader, { () throws(MVCCError) in try step(id) }) != nil { return }
         atDisk.append(
-            TurnsAtDisk(wait: wait, turns: exchange(&stalledTurns, with: []), survey: survey.take()))
+            TurnsAtDisk(
+                wait: wait, revision: heavyReads[id.slot] == nil ? laggingCursor(of: id.slot) : nil,
+                pairs: lackingPairs.isEmpty ? nil : details[id.slot]?.range, watchers: [id]))
     }
 
-    /// Whether a scan that has ended with `notInMemory` would have done so for this member alone.
-    func lacksRecords(_ member: Admitted, in scan: Scan) -> Bool {
-        lackingPairs.isEmpty ? member.next == scan.from : lackingPairs[member.turn.watcher] != nil
+    private func needs(_ id: WatcherID, _ read: TurnsAtDisk) -> Bool {
+        guard let watcher = live(id), let revision = read.revision, revision == laggingCursor(of: id.slot),
+            heavyReads[id.slot] == nil
+        else { return false }
+        return read.pairs == nil || watcher.wantsPrevious && read.pairs == details[id.slot]?.range
     }
 
-    /// Gives the watchers that wait for the disk their turns back.
+    private func giveTurnsBack(to waiting: [WatcherID]) {
+        for id in waiting where live(id) != nil {
+            if let lane = details[id.slot]?.lane { turns.append(id, to: lane) }
+        }
+    }
+
     func cancelDiskReads() {
         for var waiting in exchange(&atDisk, with: []) {
             waiting.wait.cancel()
-            unusedTurns += waiting.turns + (waiting.survey?.members.map(\.turn) ?? [])
+            giveTurnsBack(to: waiting.watchers)
         }
     }
 

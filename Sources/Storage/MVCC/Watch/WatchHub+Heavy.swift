@@ -9,24 +9,14 @@ extension WatchHub {
         let through: Int64
     }
 
-    /// A walk over one revision that finds the first and the last change for each of its members.
-    struct Survey {
-        /// After this many changes in one portion a member is taken to have one at the portion's end.
-        static let hitsMax = 8
-
-        var cursor: Revision
-        var members: [Admitted] = []
-        /// The next three are by the place in `members`.
-        var ranges: [KeyRange] = []
-        var found: [ClosedRange<Int64>?] = []
-        var index = WatcherIndex()
-    }
-
     /// The way of one watcher through a heavy revision. Its events are read twice: a response begins with its
     /// size, and only a portion of them may be in memory.
     struct HeavyRead {
-        /// The second numbers of the revisions between which its changes lie.
-        let subs: ClosedRange<Int64>
+        static let allSubs = 0..<Int64(UInt32.max)
+
+        let revision: Int64
+        /// The sub revisions among which its changes lie.
+        let subs: Range<Int64>
         /// Both readings must give the same bytes, whatever is compacted between them.
         let hasPrevious: Bool
         var cursor: Int64
@@ -38,13 +28,14 @@ extension WatchHub {
         /// The bytes from `cursor` on that earlier slices have had.
         var sliced = 0
 
-        init(_ subs: ClosedRange<Int64>, hasPrevious: Bool) {
-            self.subs = subs
-            self.hasPrevious = hasPrevious
+        init(_ revision: Int64, _ subs: Range<Int64>, hasPrevious: Bool) {
+            (self.revision, self.subs, self.hasPrevious) = (revision, subs, hasPrevious)
             cursor = subs.lowerBound
         }
 
         var hasBegun: Bool { (sent ?? 0) > 0 }
+        /// Whether a `Survey` can still save it work.
+        var isUnsurveyed: Bool { sent == nil && subs == Self.allSubs }
     }
 
     func unsync(above floor: WatchFloor, _ budget: Budget) throws(MVCCError) {
@@ -75,22 +66,9 @@ extension WatchHub {
         if stop == nil { nextRevision = unsyncing.through + 1 }
     }
 
-    /// Begins to survey `revision` for those of `members` whose next one it is.
-    func beginSurvey(of revision: Int64, for members: [Admitted]) {
-        var survey = Survey(cursor: Revision(main: revision))
-        for member in members {
-            guard member.next == revision, keepNext(of: member) != nil,
-                let range = details[member.slot]?.range
-            else {
-                unusedTurns.append(member.turn)
-                continue
-            }
-            survey.index.insert(survey.members.count, range)
-            survey.members.append(member)
-            survey.ranges.append(range)
-            survey.found.append(nil)
-        }
-        if !survey.members.isEmpty { self.survey = survey }
+    func beginHeavyRead(of id: WatcherID, at revision: Int64, within subs: Range<Int64>) {
+        let hasPrevious = watchers[id.slot]?.wantsPrevious == true && reader.compactedRevision < revision
+        heavyReads[id.slot] = HeavyRead(revision, subs, hasPrevious: hasPrevious)
     }
 
     /// Keeps the next revision of a watcher. Returns the compacted revision, or nil if that is too late.
@@ -103,77 +81,25 @@ extension WatchHub {
         return nil
     }
 
-    func continueSurvey(above floor: WatchFloor, _ budget: Budget) throws(MVCCError) {
-        // The floor keeps the revision only while a member is left.
-        guard let survey, survey.members.contains(where: { live($0.turn.watcher) != nil }) else {
-            return endSurvey()
-        }
-        var (index, found) = (survey.index, survey.found)
-        var hits = [Int](repeating: 0, count: found.count)
-        var last = survey.cursor
-        var stop: Revision?
-        let body = { (revision: Revision, _: Bool, record: borrowing RawSpan) -> Bool in
-            if self.isSpent(budget), revision > survey.cursor {
-                stop = revision
-                return false
-            }
-            last = revision
-            _ = self.find(record, in: index)
-            for place in self.slotsOfKey {
-                found[place] = (found[place]?.lowerBound ?? revision.sub)...revision.sub
-                hits[place] += 1
-                if hits[place] == Survey.hitsMax { index.remove(place, survey.ranges[place]) }
-            }
-            return true
-        }
-        guard try reader.changes(from: survey.cursor, through: survey.cursor.main, above: floor, body) else {
-            return rejoin(floor)
-        }
-        for place in found.indices where hits[place] >= Survey.hitsMax {
-            found[place] = found[place].map { $0.lowerBound...last.sub }
-        }
-        self.survey?.found = found
-        if let stop { self.survey?.cursor = stop } else { endSurvey() }
-    }
-
-    private func endSurvey() {
-        guard let survey = survey.take() else { return }
-        let compacted = reader.compactedRevision
-        for (member, found) in zip(survey.members, survey.found) {
-            guard let found, let watcher = live(member.turn.watcher) else {
-                settle(member, through: member.next)
-                continue
-            }
-            heavyReads[member.slot] = HeavyRead(
-                found, hasPrevious: watcher.wantsPrevious && compacted < member.next)
-            unusedTurns.append(member.turn)
-        }
-    }
-
     /// Reads one portion of a watcher's heavy read.
     func readHeavy(
         _ member: Admitted, above floor: WatchFloor, _ budget: Budget, into sink: any WatchSink
     ) throws(MVCCError) {
-        guard var read = keptRead(of: member) else { return endCompacted(member, sink) }
-        let isWhole = read.cursor == read.subs.lowerBound && !member.takesSlices
-        let events: WatchEvents
-        do throws(MVCCError) {
-            guard let portion = try readPortion(&read, of: member, above: floor, budget) else {
-                unusedTurns.append(member.turn)
-                return rejoin(floor)
-            }
-            events = portion
-        } catch {
-            if error == .notInMemory { stalledTurns = [member.turn] } else { unusedTurns.append(member.turn) }
-            // The state was replaced during the portion, which the next one finds out.
-            if case .compacted = error { return }
-            throw error
+        let (id, header) = (member.id, member.next)
+        guard var read = keptRead(of: member) else {
+            return end(id, compactRevision: reader.compactedRevision, sink)
         }
-        let (id, header) = (member.turn.watcher, member.next)
-        let isRead = read.cursor > read.subs.upperBound
+        let isWhole = read.cursor == read.subs.lowerBound && !member.takesSlices
+        guard let events = try readPortion(&read, of: member, above: floor, budget) else {
+            lag(member.slot, from: member.next)
+            return rejoin(floor)
+        }
+        let isRead = read.cursor >= read.subs.upperBound
         if let sent = read.sent.map({ $0 + events.byteCount }) {
             // A compaction at this very revision, begun before it was kept, may have taken a record.
-            if sent > read.size || isRead && sent < read.size { return endCompacted(member, sink) }
+            if sent > read.size || isRead && sent < read.size {
+                return end(id, compactRevision: reader.compactedRevision, sink)
+            }
             guard read.hasBegun || sink.mayBegin(id, with: events, of: read.size) else {
                 return block(member.slot, at: member.next)
             }
@@ -194,10 +120,7 @@ extension WatchHub {
             read.size += events.byteCount
             if isRead { (read.cursor, read.sent) = (read.subs.lowerBound, 0) }
         }
-        if read.sent == read.size {
-            if live(id) != nil { heavyReads[member.slot] = nil }
-            return settle(member, through: member.next)
-        }
+        if read.sent == read.size { return settle(id, through: member.next) }
         guard live(id) != nil else { return }
         heavyReads[member.slot] = read
         lag(member.slot, from: member.next)
@@ -209,7 +132,7 @@ extension WatchHub {
         if isKept(member.slot) { return read }
         guard let compacted = keepNext(of: member) else { return nil }
         guard read.hasPrevious, compacted == member.next else { return read }
-        return read.hasBegun ? nil : HeavyRead(read.subs, hasPrevious: false)
+        return read.hasBegun ? nil : HeavyRead(read.revision, read.subs, hasPrevious: false)
     }
 
     /// Returns the events from the cursor on, as many as the stream and the budget allow, and moves the
@@ -218,7 +141,7 @@ extension WatchHub {
         _ read: inout HeavyRead, of member: Admitted, above floor: WatchFloor, _ budget: Budget
     ) throws(MVCCError) -> WatchEvents? {
         guard let watcher = watchers[member.slot], let range = details[member.slot]?.range else { return nil }
-        let (start, end, hasPrevious) = (read.cursor, read.subs.upperBound + 1, read.hasPrevious)
+        let (start, end, hasPrevious) = (read.cursor, read.subs.upperBound, read.hasPrevious)
         let room = read.sent == nil ? max(member.room, limits.watchBatchBytes) : read.sliced + member.room
         missingPairs = nil
         var cursor = end

@@ -1,194 +1,126 @@
 import Scheduling
 
-/// Gives lagging watchers their turns.
+/// Gives lagging watchers their turns, in which each reads for itself.
 extension WatchHub {
-    struct DrawnTurn {
-        let number: Int
-        let watcher: WatcherID
-        let lane: Lane
-    }
-
-    /// A watcher whose turn has come, and whose stream has room.
+    /// A lagging watcher whose stream has room.
     struct Admitted {
-        let turn: DrawnTurn
+        let id: WatcherID
         let next: Int64
         let room: Int
         /// See `WatchSink.takesSlices`.
         let takesSlices: Bool
 
-        var slot: Int { turn.watcher.slot }
+        var slot: Int { id.slot }
     }
 
-    /// Lagging watchers for which the log is read together.
-    private struct Party {
-        static let membersMax = 1024
-        /// The turns that may be passed over in the search for members.
-        static let missesMax = 64
-        /// The members of one stream that watch the same keys. With more, each would get too little of the
-        /// stream's room to make a response of.
-        static let duplicatesMax = 64
-
-        private struct WatchedKeys: Hashable {
-            let stream: UInt64
-            let start: [UInt8]
-        }
-
-        private(set) var members: [Admitted] = []
-        private(set) var index = WatcherIndex()
-        /// The room of their streams together.
-        private(set) var room = 0
-        private var streams: Set<UInt64> = []
-        private var duplicates: [WatchedKeys: Int] = [:]
-
-        /// False if it has too many duplicates here.
-        mutating func add(_ member: Admitted, _ details: WatcherDetails) -> Bool {
-            let kind = WatchedKeys(stream: details.stream, start: details.range.start)
-            duplicates[kind, default: 0] += 1
-            guard duplicates[kind, default: 0] <= Self.duplicatesMax else { return false }
-            members.append(member)
-            index.insert(member.slot, details.range)
-            if streams.insert(details.stream).inserted { room += member.room }
-            return true
-        }
-    }
-
-    var hasTurns: Bool { !turns.isEmpty || !unusedTurns.isEmpty }
-
-    private func drawTurn() -> DrawnTurn? {
-        for turn in unusedTurns.sorted(by: { $0.number > $1.number }) {
-            turns.prepend((turn.watcher, turn.lane), to: turn.lane)
-        }
-        unusedTurns = []
-        drawnCount += 1
-        return turns.popFirst().map { DrawnTurn(number: drawnCount, watcher: $0.watcher, lane: $0.lane) }
-    }
-
+    /// The sweep gets up to three quarters of the work. The turns get the rest, so that a client is served
+    /// whatever the others in the sweep ask for.
     func advanceLagging(_ budget: Budget, into sink: any WatchSink) throws(MVCCError) {
+        var (budget, shared) = (budget, budget)
+        shared.bytes -= budget.bytes / 4
         work = 0
-        var budget = budget
+        try advanceSweep(shared, into: sink)
+        work = min(work, shared.bytes)
         repeat {
             guard let floor, canGiveTurn else { break }
-            try attemptTurn { resumed throws(MVCCError) in
-                try giveTurn(resumed, above: floor, &budget, into: sink)
+            try attemptTurn { id throws(MVCCError) in try giveTurn(to: id, above: floor, &budget, into: sink)
             }
         } while work < budget.bytes && budget.revisions > 0
-        if !hasTurns { lastLargeEvent = nil }
+        if turns.isEmpty, atDisk.isEmpty { (lastLargeEvent, survey) = (nil, nil) }
     }
 
     private func giveTurn(
-        _ resumed: DrawnTurn?, above floor: WatchFloor, _ budget: inout Budget, into sink: any WatchSink
+        to id: WatcherID, above floor: WatchFloor, _ budget: inout Budget, into sink: any WatchSink
     ) throws(MVCCError) {
-        var readers = survey?.members ?? []
+        if live(id) != nil { details[id.slot]?.hasTurn = false }
+        guard let member = admit(id, sink) else { return }
         do throws(MVCCError) {
-            if survey != nil { return try continueSurvey(above: floor, budget) }
-            guard let turn = resumed ?? drawTurn(), let first = admit(turn, sink) else { return }
-            readers = [first]
-            if isCompacted(first) {
-                endCompacted(first, sink)
-            } else if heavyReads[first.slot] != nil {
-                try readHeavy(first, above: floor, budget, into: sink)
-            } else if first.takesSlices {
-                beginSurvey(of: first.next, for: [first])
-            } else {
-                try readOn(from: first, above: floor, &budget, into: sink)
+            if heavyReads[id.slot] == nil, !member.takesSlices, survey?.cursor.main != member.next,
+                try readOn(member, above: floor, &budget, into: sink)
+            {
+                return
             }
+            if heavyReads[id.slot] == nil {
+                beginHeavyRead(of: id, at: member.next, within: HeavyRead.allSubs)
+            }
+            try readHeavy(member, above: floor, budget, into: sink)
+        } catch .notInMemory {
+            details[id.slot]?.hasTurn = true
+            lag(id.slot, from: member.next)
+            throw .notInMemory
         } catch {
-            guard error.isDamage else { throw error }
-            endBeforeDamage(readers, sink)
+            // A client knows how to go on without compacted history, and so without a damaged record.
+            if error.isDamage { return end(id, compactRevision: nextRevision, sink) }
+            lag(id.slot, from: member.next)
+            // The next turn finds out about a compaction or a replacement of the state.
+            guard case .compacted = error else { throw error }
         }
     }
 
-    /// Ends the watchers that need a damaged record, and no others. Their clients know how to go on without
-    /// compacted history.
-    private func endBeforeDamage(_ members: [Admitted], _ sink: any WatchSink) {
-        for member in members where live(member.turn.watcher) != nil {
-            cancel(member.turn.watcher)
-            sink.compacted(member.turn.watcher, compactRevision: nextRevision)
-        }
-    }
-
-    /// Returns nil, and ends the turn, if there is nothing to read for its watcher.
-    private func admit(_ turn: DrawnTurn, _ sink: any WatchSink) -> Admitted? {
+    /// Returns nil if there is nothing to read for the watcher now.
+    func admit(_ id: WatcherID, _ sink: any WatchSink) -> Admitted? {
         work += Cost.step
-        let slot = turn.watcher.slot
-        guard case .lagging(let next)? = live(turn.watcher)?.progress else { return nil }
+        guard live(id) != nil, let next = laggingCursor(of: id.slot) else { return nil }
         if next >= nextRevision {
-            follow(slot, from: next)
+            follow(id.slot, from: next)
             return nil
         }
-        let room = sink.room(for: turn.watcher)
-        if room > 0 {
-            return Admitted(turn: turn, next: next, room: room, takesSlices: sink.takesSlices(turn.watcher))
+        let room = sink.room(for: id)
+        if room == 0 {
+            block(id.slot, at: next)
+        } else if next < reader.compactedRevision, !isKept(id.slot) {
+            end(id, compactRevision: reader.compactedRevision, sink)
+        } else if useSurvey(for: id, at: next) {
+            return Admitted(id: id, next: next, room: room, takesSlices: sink.takesSlices(id))
         }
-        block(slot, at: next)
         return nil
     }
 
-    private func isCompacted(_ member: Admitted) -> Bool {
-        member.next < reader.compactedRevision && !isKept(member.slot)
+    /// Narrows the heavy read of a watcher. Returns false if it has no change in that revision, and has
+    /// passed it.
+    private func useSurvey(for id: WatcherID, at next: Int64) -> Bool {
+        if let read = heavyReads[id.slot], read.revision != next { heavyReads[id.slot] = nil }
+        guard survey != nil, heavyReads[id.slot]?.isUnsurveyed != false, let range = details[id.slot]?.range,
+            let subs = survey?.subs(of: range, in: next)
+        else { return true }
+        if subs.isEmpty { settle(id, through: next) } else { beginHeavyRead(of: id, at: next, within: subs) }
+        return !subs.isEmpty
     }
 
-    /// Ends a watcher and its turn.
-    func endCompacted(_ member: Admitted, _ sink: any WatchSink) {
-        cancel(member.turn.watcher)
-        sink.compacted(member.turn.watcher, compactRevision: reader.compactedRevision)
+    func end(_ id: WatcherID, compactRevision: Int64, _ sink: any WatchSink) {
+        cancel(id)
+        sink.compacted(id, compactRevision: compactRevision)
     }
 
-    /// Reads whole revisions for a watcher, and for those behind it whose cursors lie on the way.
+    /// Reads whole revisions for a watcher. Returns false, and leaves it as it is, if its next one is heavy.
     private func readOn(
-        from first: Admitted, above floor: WatchFloor, _ budget: inout Budget, into sink: any WatchSink
-    ) throws(MVCCError) {
-        let span = first.next...min(nextRevision - 1, first.next + budget.revisions - 1)
-        let party = formParty(first, within: span, sink)
+        _ member: Admitted, above floor: WatchFloor, _ budget: inout Budget, into sink: any WatchSink
+    ) throws(MVCCError) -> Bool {
+        var index = WatcherIndex()
+        if let range = details[member.slot]?.range { index.insert(member.slot, range) }
         var scan = Scan(
-            .lagging, from: span.lowerBound, through: span.upperBound,
-            floor: isKept(first.slot) ? floor : nil, budget)
-        scan.room = party.room
-        // Most of such events would be refused. In a heavy read each watcher asks for room first.
-        if party.members.count > 1 { scan.eventBytesMax = 2 * max(party.room, limits.watchBatchBytes) }
-        let end: ScanEnd
-        do { end = try perform(scan, party.index) } catch {
-            for member in party.members {
-                let isStalled = error == .notInMemory && lacksRecords(member, in: scan)
-                if isStalled { stalledTurns.append(member.turn) } else { unusedTurns.append(member.turn) }
-            }
-            // A compaction has come since the watcher was admitted. Its next turn ends it.
-            if case .compacted = error { return }
-            guard error.isDamage else { throw error }
-            return endBeforeDamage(party.members.filter { lacksRecords($0, in: scan) }, sink)
-        }
-        switch end {
+            .lagging, from: member.next, through: min(nextRevision, member.next + budget.revisions) - 1,
+            floor: isKept(member.slot) ? floor : nil, budget)
+        scan.room = member.room
+        switch try perform(scan, index) {
+        case .heavy: return false
         case .replaced:
-            unusedTurns += party.members.map(\.turn)
+            lag(member.slot, from: member.next)
             rejoin(floor)
-        case .heavy: beginSurvey(of: first.next, for: party.members)
         case .seen(let last):
-            budget.revisions -= last - first.next + 1
+            budget.revisions -= last - member.next + 1
             deliver(into: sink)
-            for member in party.members { settle(member, through: last) }
+            settle(member.id, through: last)
         }
+        return true
     }
 
-    private func formParty(_ first: Admitted, within span: ClosedRange<Int64>, _ sink: any WatchSink) -> Party
-    {
-        var party = Party()
-        var missed: [DrawnTurn] = []
-        if let details = details[first.slot] { _ = party.add(first, details) }
-        for _ in 1..<Party.membersMax {
-            guard missed.count < Party.missesMax, let turn = drawTurn() else { break }
-            guard let member = admit(turn, sink), let details = details[member.slot] else { continue }
-            let fits = span.contains(member.next) && heavyReads[member.slot] == nil && !isCompacted(member)
-            if !fits || member.takesSlices || !party.add(member, details) { missed.append(turn) }
-        }
-        unusedTurns += missed
-        return party
-    }
-
-    /// Ends the turn of a watcher for which the log was read up to and including `last`.
-    func settle(_ member: Admitted, through last: Int64) {
-        guard member.next <= last else { return unusedTurns.append(member.turn) }
-        guard case .lagging? = live(member.turn.watcher)?.progress else { return }
-        if details[member.slot]?.hasKeptUp != true { release(member.slot) }
-        follow(member.slot, from: last + 1)
+    /// Lets a watcher go on for which the log was read up to and including `last`, unless it is blocked.
+    func settle(_ id: WatcherID, through last: Int64) {
+        guard live(id) != nil else { return }
+        heavyReads[id.slot] = nil
+        guard laggingCursor(of: id.slot) != nil else { return }
+        if details[id.slot]?.hasKeptUp != true { release(id.slot) }
+        follow(id.slot, from: last + 1)
     }
 }

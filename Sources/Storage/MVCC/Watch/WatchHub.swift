@@ -7,13 +7,14 @@ import Scheduling
 /// hub without watchers need not be told, `Keyspace.hubsToTell`), when a stream has room again, and again as
 /// long as it answers true. It does a bounded piece of work:
 /// 1. Synced watchers share one cursor, `nextRevision`: the log is walked once for all of them.
-/// 2. Lagging watchers have cursors of their own. They take turns, which are shared fairly between clients.
-///    The log is read from the cursor of the one whose turn it is, and also for a party of those behind it.
+/// 2. Lagging watchers have cursors of their own. They share a `Sweep` upward from the lowest one. They also
+///    take turns, which are shared fairly between clients, so that none depends on the pace of the others.
 /// No events are buffered for a watcher whose stream is full. Only its place in the log is kept.
 ///
 /// A revision is heavy if it is too much work for one call, because of its size or of its many watchers.
-/// Synced watchers that it concerns become lagging (`Unsyncing`), so that the others go on. A party finds out
-/// where in it the events of each member are (`Survey`), and each then reads those in portions (`HeavyRead`).
+/// Synced watchers that it concerns become lagging (`Unsyncing`), so that the others go on. The sweep finds
+/// out where in it the events of each member are (`Survey`), and each then reads those in portions
+/// (`HeavyRead`).
 ///
 /// A synced watcher also becomes lagging when its previous pair is not in memory. Lagging watchers that lack
 /// records wait for the disk aside (`TurnsAtDisk`).
@@ -21,7 +22,7 @@ import Scheduling
 /// Invariants: every watcher sees each revision from its first on once and in order; all events of one
 /// revision for a watcher are delivered together, or as the parts of one delivery; a synced watcher has seen
 /// everything below `max(nextRevision, its first revision)`; `index` has exactly the synced watchers; a
-/// lagging watcher has exactly one turn, in `turns`, `unusedTurns`, `survey` or `atDisk`.
+/// lagging watcher has exactly one turn, in `turns` or `atDisk`.
 package final class WatchHub {
     /// Limits of one call of `advance`, for each of its two steps.
     package struct Budget: Sendable {
@@ -63,17 +64,17 @@ package final class WatchHub {
     private(set) var floor: WatchFloor?
     /// How many watchers have each `keptFrom`.
     private var keptCounts: [Int64: Int] = [:]
-    private var lowestKept = Int64.max
+    private(set) var lowestKept = Int64.max
     private let number: Int
     private(set) var syncedCount = 0
-    /// The lagging watchers, and some that were cancelled since.
-    var turns = FairQueue<(watcher: WatcherID, lane: Lane)>()
-    /// Turns that were drawn for a party and not used. They come first again.
-    var unusedTurns: [DrawnTurn] = []
-    var drawnCount = 0
+    /// The lagging watchers, and some that have ceased to lag.
+    var turns = FairQueue<WatcherID>()
+    var sweep = Sweep()
+    /// The streams whose watchers were all up to date at a progress request, and still are.
+    private var currentStreams: Set<UInt64> = []
     var unsyncing: Unsyncing?
     var survey: Survey?
-    /// By slot, for the watchers whose next revision is heavy and was surveyed.
+    /// By slot, for the watchers whose next revision is heavy.
     var heavyReads: [Int: HeavyRead] = [:]
     /// The large event that a heavy read read last, for other watchers of its key.
     var lastLargeEvent: (revision: Revision, hasPrevious: Bool, events: WatchEvents)?
@@ -90,8 +91,6 @@ package final class WatchHub {
     /// The synced watchers wait together only for the newest records, of which nobody knows the keys yet.
     var syncedWait = DiskWait()
     var atDisk: [TurnsAtDisk] = []
-    /// The turns for which the present attempt has lacked records.
-    var stalledTurns: [DrawnTurn] = []
     var slotsOfKey: [Int] = []
     /// The work of the present step so far (`Cost`).
     var work = 0
@@ -127,7 +126,7 @@ package final class WatchHub {
         guard let floor = floor.take() else { return }
         reader.remove(floor, hub: number)
         cancelDiskReads()
-        (turns, unusedTurns) = (FairQueue(), [])
+        (turns, sweep) = (FairQueue(), Sweep())
         unsyncing = nil
         survey = nil
         lastLargeEvent = nil
@@ -167,14 +166,15 @@ package final class WatchHub {
             id: id, options: options, progress: .blocked(next: first), firstRevision: first)
         details[slot] = WatcherDetails(
             range: options.range, stream: options.stream, lane: options.lane, isAwaited: options.isAwaited)
+        currentStreams.remove(options.stream)
         follow(slot, from: first)
         return (id, current)
     }
 
-    /// Removes a watcher; nothing is delivered to it afterwards. Unknown ids are passed over.
     /// Nil for a watcher that has ended.
     package func range(of id: WatcherID) -> KeyRange? { live(id) == nil ? nil : details[id.slot]?.range }
 
+    /// Removes a watcher; nothing is delivered to it afterwards. Unknown ids are passed over.
     package func cancel(_ id: WatcherID) {
         guard live(id) != nil else { return }
         leaveIndex(id.slot)
@@ -219,23 +219,36 @@ package final class WatchHub {
         }
     }
 
-    /// Lets a watcher that is not synced and has no turn go on with the revision `next`.
+    /// Lets a watcher that is not synced go on with the revision `next`.
     func follow(_ slot: Int, from next: Int64) {
         guard let details = details[slot] else { return }
         guard next >= unsyncing.map({ $0.through + 1 }) ?? nextRevision else { return lag(slot, from: next) }
         release(slot)
+        leaveIndex(slot)
+        if !heavyReads.isEmpty { heavyReads[slot] = nil }
         self.details[slot]?.hasKeptUp = details.isAwaited
         watchers[slot]?.progress = .synced
         index.insert(slot, details.range)
         syncedCount += 1
     }
 
-    /// Gives a turn to a watcher that has none.
+    /// Lets a watcher read on by itself. It gets a turn unless it has one.
     func lag(_ slot: Int, from next: Int64) {
         guard let id = watchers[slot]?.id, let lane = details[slot]?.lane else { return }
         leaveIndex(slot)
         watchers[slot]?.progress = .lagging(next: next)
-        turns.append((id, lane), to: lane)
+        if details[slot]?.hasTurn == false { turns.append(id, to: lane) }
+        details[slot]?.hasTurn = true
+        offerToSweep(id, from: next)
+    }
+
+    /// The first revision that a watcher lacks; nil if it is synced or blocked.
+    func laggingCursor(of slot: Int) -> Int64? {
+        switch watchers[slot]?.progress {
+        case .lagging(let next): next
+        case .sweeping(let next): max(next, sweep.cursor)
+        default: nil
+        }
     }
 
     /// Lets a watcher wait for `resume`. It holds a compaction back only if it has kept up so far, or in the
@@ -252,9 +265,13 @@ package final class WatchHub {
 
     private func moveFloor() { floor?.move(to: min(nextRevision, lowestKept, delivering)) }
 
+    /// Has to precede each change of a watcher's progress.
     private func leaveIndex(_ slot: Int) {
-        guard watchers[slot]?.progress == .synced, let range = details[slot]?.range else { return }
-        index.remove(slot, range)
+        guard let details = details[slot] else { return }
+        if case .sweeping = watchers[slot]?.progress { return sweep.remove(slot, details) }
+        guard watchers[slot]?.progress == .synced else { return }
+        index.remove(slot, details.range)
+        currentStreams.remove(details.stream)
         syncedCount -= 1
     }
 
@@ -280,15 +297,21 @@ package final class WatchHub {
 
     /// The revision up to which all these watchers have seen everything, for the answer to a progress
     /// request; nil when one is behind or waits for a revision of the future, or there is none.
-    package func progressRevision(_ ids: some Sequence<WatcherID>) -> Int64? {
+    ///
+    /// If they are all those of `stream`, the next request looks at none of them unless one has changed.
+    package func progressRevision(_ ids: some Sequence<WatcherID>, of stream: UInt64? = nil) -> Int64? {
+        if let stream, isKnownToBeCurrent(stream) { return nextRevision - 1 }
         var count = 0
         for id in ids {
             guard let watcher = live(id) else { continue }
             guard isCurrent(watcher) else { return nil }
             count += 1
         }
+        if let stream, count > 0 { currentStreams.insert(stream) }
         return count == 0 ? nil : nextRevision - 1
     }
+
+    package func isKnownToBeCurrent(_ stream: UInt64) -> Bool { currentStreams.contains(stream) }
 
     /// The revision for a periodic progress response of one watcher (`notifiesProgress`): nil when it is
     /// behind, or had events since the last call. Called once per progress interval.
@@ -304,7 +327,7 @@ package final class WatchHub {
         let start = reader.rejoin(floor)
         unsyncing = nil
         cancelDiskReads()
-        for member in survey.take()?.members ?? [] { unusedTurns.append(member.turn) }
+        (sweep.isEnding, survey) = (true, nil)
         for slot in watchers.indices {
             release(slot)
             guard let watcher = watchers[slot], watcher.progress == .synced else { continue }

@@ -53,6 +53,8 @@ struct Watcher: BitwiseCopyable {
         case synced
         /// Reads the log by itself from `next` on.
         case lagging(next: Int64)
+        /// Lags, and is a member of the `Sweep`, which it has joined at `next`.
+        case sweeping(next: Int64)
         /// Waits for room in its stream; has seen everything below `next`.
         case blocked(next: Int64)
     }
@@ -94,6 +96,9 @@ struct WatcherDetails {
     var hasKeptUp = false
     /// The revision from which the floor keeps the records for it, while it is not synced.
     var keptFrom: Int64?
+    var hasTurn = false
+    /// Whether the `Sweep` has it among its candidates.
+    var isCandidate = false
 }
 
 /// Events of a watcher gathered in the scan under way. Kept apart from `Watcher`, so that looking at a
