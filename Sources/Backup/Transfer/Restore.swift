@@ -71,9 +71,9 @@ package struct RestoreReport: Sendable {
 /// Makes the data directory of a member of a new cluster from any state: keys with their
 /// revisions, leases, users, roles and alarms as they are; members, log and raft position new.
 ///
-/// Order: database written, synced and named; then its `.snap` file; then the log, which appears
-/// whole or not at all. A restore that was interrupted leaves no log, and is begun again on an empty
-/// directory.
+/// Order: database written, synced and named; then the log, which appears whole or not at all. The member
+/// makes the `.snap` file up when it runs. A restore that was interrupted leaves no log, and is begun again
+/// on an empty directory.
 package struct Restore {
     private let plan: RestorePlan
     private let progress: (UInt64) -> Void
@@ -114,9 +114,7 @@ package struct Restore {
     private func finish(_ environment: Environment, _ report: inout RestoreReport) throws(TransferError) {
         let term = try firstTerm(after: environment)
         let position = try writeIdentity(environment)
-        let keyspace = try onKeyspace { () throws(MVCCError) in try Keyspace(environment: environment) }
-        (report.revision, report.compactedRevision) = (keyspace.currentRevision, keyspace.compactedRevision)
-        try writeSnapshot(environment, position)
+        (report.revision, report.compactedRevision) = try revisions(of: environment)
         report.clusterID = clusterID(of: plan.members.map(\.id))
         try writeLog(position, in: term, clusterID: report.clusterID)
     }
@@ -199,7 +197,7 @@ package struct Restore {
             id: EntryID(term: Term(1), index: LogIndex(UInt64(plan.members.count))),
             configuration: ConfigurationState(voters: plan.members.map(\.id)))
         let bump: Int64? =
-            if let amount = plan.bumpRevision { try bumped(environment, by: amount) } else { nil }
+            if let amount = plan.bumpRevision { try revisions(of: environment).current + amount } else { nil }
         var stale: [(Bucket, [UInt8])] = []
         do throws(BackendError) {
             let reading = try environment.read()
@@ -233,37 +231,10 @@ package struct Restore {
         return position
     }
 
-    /// The new revision. A compaction is scheduled at it, and the next start of the member ends that.
-    private func bumped(_ environment: Environment, by amount: Int64) throws(TransferError) -> Int64 {
-        let keyspace = try onKeyspace { () throws(MVCCError) in try Keyspace(environment: environment) }
-        return keyspace.currentRevision + amount
-    }
-
-    private func writeSnapshot(_ environment: Environment, _ position: SnapshotMetadata) throws(TransferError)
-    {
-        do {
-            var writer = try SnapshotWriter(in: SnapshotDirectory(plan.snapshots), metadata: position)
-            let transaction = try environment.read()
-            var failure: JournalError?
-            for bucket in Bucket.allCases where failure == nil {
-                try transaction.forEach(bucket) { key, value in
-                    do throws(JournalError) {
-                        try writer.append(bucket: bucket.name, key: key, value: value)
-                    } catch {
-                        failure = error
-                    }
-                    return failure == nil
-                }
-            }
-            if let failure { throw failure }
-            _ = try writer.finish()
-        } catch let error as JournalError {
-            throw .journal(error)
-        } catch let error as BackendError {
-            throw .backend(error)
-        } catch {
-            fatalError("Reading or writing a snapshot failed with an error of an unexpected type.")
-        }
+    private func revisions(of environment: Environment) throws(TransferError) -> (
+        current: Int64, compacted: Int64
+    ) {
+        try onKeyspace { () throws(MVCCError) in try Keyspace.revisions(in: environment) }
     }
 
     private func writeLog(

@@ -341,6 +341,18 @@ int platform_unacknowledged_bytes(int descriptor) {
     int count = 0;
     return ioctl(descriptor, TIOCOUTQ, &count) < 0 ? -errno : count;
 }
+
+int platform_pipe(int ends[2], int size) {
+    if (pipe2(ends, O_NONBLOCK | O_CLOEXEC) < 0) return -errno;
+    fcntl(ends[0], F_SETPIPE_SZ, size);
+    return 0;
+}
+
+int64_t platform_splice(int from, int to, size_t count) {
+    ssize_t result = splice(from, NULL, to, NULL, count, SPLICE_F_NONBLOCK);
+    return result < 0 ? -errno : result;
+}
+
 int platform_shutdown_write(int descriptor) { return answer(shutdown(descriptor, SHUT_WR)); }
 
 void platform_close(int descriptor) { close(descriptor); }

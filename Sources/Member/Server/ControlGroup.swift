@@ -1,39 +1,49 @@
 import DaemonConfiguration
+import Wire
 
 /// The limits that the control groups of this process set, in version 1 or 2 (cgroups(7)). The limit of a
 /// group holds for all groups below it, so the lowest one on the way to the root counts.
-struct ControlGroup: Equatable {
+struct ControlGroup {
     /// As of the start of the member.
-    static let own = present
-
-    /// The limits of a running container can be changed.
-    static var present: ControlGroup { ControlGroup { try? StartInputs.systemFile($0) } }
+    static let own = ControlGroup { try? StartInputs.systemFile($0) }
 
     /// The number of processors that the CPU quota keeps busy, rounded up; nil without a quota.
     private(set) var processors: Int?
     /// Nil without a limit.
     private(set) var memoryBytes: Int?
+    private let memoryFolders: [String]
+
+    /// The limits of a running container can be changed.
+    var presentMemoryBytes: Int? { memoryLimit { try? StartInputs.systemFile($0) } }
 
     /// `read` returns the text of a file, or nil. What is missing or cannot be understood sets no limit.
     init(read: (String) -> String?) {
         let (groups, mounts) = (read("/proc/self/cgroup") ?? "", read("/proc/self/mountinfo") ?? "")
-        func numbers(_ folder: String, _ files: String...) -> [Int] {
-            files.flatMap { (read("\(folder)/\($0)") ?? "").split(whereSeparator: \.isWhitespace) }
-                .compactMap { Int($0) }.filter { $0 > 0 }
-        }
         processors = Self.folders(of: "cpu", groups, mounts).compactMap { folder in
-            let quota = numbers(folder, "cpu.max", "cpu.cfs_quota_us", "cpu.cfs_period_us")
+            let quota = Self.numbers(
+                in: folder, "cpu.max", "cpu.cfs_quota_us", "cpu.cfs_period_us", read: read)
             return quota.count == 2 ? (quota[0] - 1) / quota[1] + 1 : nil
         }.min()
+        memoryFolders = Self.folders(of: "memory", groups, mounts)
+        memoryBytes = memoryLimit(read: read)
+    }
+
+    private func memoryLimit(read: (String) -> String?) -> Int? {
+        var limits = memoryFolders.flatMap {
+            Self.numbers(in: $0, "memory.max", "memory.high", "memory.limit_in_bytes", read: read)
+        }
         // A container does not see the groups above its own, whose limit version 1 tells in this line.
-        func inherited(_ folder: String) -> [Int] {
-            (read(folder + "/memory.stat") ?? "").split(separator: "\n").map { $0.split(separator: " ") }
-                .filter { $0.first == "hierarchical_memory_limit" }.compactMap { $0.last.flatMap { Int($0) } }
+        for line in memoryFolders.last.flatMap({ read($0 + "/memory.stat") })?.parts(between: "\n") ?? []
+        where line.hasPrefix("hierarchical_memory_limit ") {
+            limits += line.parts(between: " ").compactMap { Int($0) }
         }
         // Version 1 writes "no limit" as a number near 2^63.
-        memoryBytes = Self.folders(of: "memory", groups, mounts)
-            .flatMap { numbers($0, "memory.max", "memory.high", "memory.limit_in_bytes") + inherited($0) }
-            .filter { $0 < 1 << 60 }.min()
+        return limits.filter { $0 < 1 << 60 }.min()
+    }
+
+    private static func numbers(in folder: String, _ files: String..., read: (String) -> String?) -> [Int] {
+        files.flatMap { (read("\(folder)/\($0)") ?? "").parts(between: " ", "\n") }
+            .compactMap { Int($0) }.filter { $0 > 0 }
     }
 
     /// The folders of the process's group and of the visible groups above it, for one controller.

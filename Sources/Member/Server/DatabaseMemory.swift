@@ -1,17 +1,18 @@
 import DaemonConfiguration
 import Glibc
 import Pacing
+import Wire
 
 /// How much memory the machine and the control group leave to the pages of the database.
 enum DatabaseMemory {
     /// The bytes that the database may take now, those that it has included. A quarter is left for
     /// requests, and for the files of other programs.
     static func room(
-        locksPages: Bool, limit: Int? = ControlGroup.present.memoryBytes,
+        locksPages: Bool, limit: Int? = ControlGroup.own.presentMemoryBytes,
         installed: Int = sysconf(Int32(_SC_PHYS_PAGES)) &* Int(getpagesize()),
         read: (String) -> String? = { try? StartInputs.systemFile($0) }
     ) -> Int {
-        let lines = ["/proc/meminfo", "/proc/self/status"].flatMap { (read($0) ?? "").split(separator: "\n") }
+        let lines = ["/proc/meminfo", "/proc/self/status"].flatMap { (read($0) ?? "").parts(between: "\n") }
         func bytes(_ name: String) -> Int? { Self.bytes(name, in: lines) }
         // Linux has had MemAvailable since 3.14. It counts the page cache, but no locked page.
         let available = bytes("MemAvailable") ?? bytes("MemFree").map { $0 + (bytes("Cached") ?? 0) }
@@ -25,16 +26,17 @@ enum DatabaseMemory {
     /// The most that --memory-mlock may hold now. The kernel cannot take locked pages for a process that
     /// grows, and kills it at the limit of its control group.
     static func lockedSizeMax(
-        limit: Int? = ControlGroup.present.memoryBytes,
+        limit: Int? = ControlGroup.own.presentMemoryBytes,
         read: (String) -> String? = { try? StartInputs.systemFile($0) }
     ) -> PackedSize {
         guard let limit else { return PackedSize(Int.max) }
-        let own = bytes("RssAnon", in: (read("/proc/self/status") ?? "").split(separator: "\n")) ?? 0
+        let own = bytes("RssAnon", in: (read("/proc/self/status") ?? "").parts(between: "\n")) ?? 0
         return PackedSize(max(0, limit - own - MemoryBudget(limit: limit).burstSize))
     }
 
-    private static func bytes(_ name: String, in lines: [Substring]) -> Int? {
-        let words = lines.first { $0.hasPrefix(name + ":") }?.split(whereSeparator: \.isWhitespace)
+    private static func bytes(_ name: String, in lines: [String]) -> Int? {
+        let start = name + ":"
+        let words = lines.first { $0.hasPrefix(start) }?.parts(between: " ", "\t")
         return words?.dropFirst().first.flatMap { Int($0) }.map { $0 << 10 }
     }
 }

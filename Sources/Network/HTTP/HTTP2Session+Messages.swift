@@ -19,7 +19,9 @@ extension HTTP2Session {
             case .whole(let range, let isCompressed):
                 unsafe deliver(UnsafeRawBufferPointer(rebasing: chunk[range]), isCompressed, to: stream)
             case .gathered(let message, let isCompressed):
+                stream.gathered = message
                 unsafe message.withUnsafeBytes { unsafe deliver($0, isCompressed, to: stream) }
+                stream.gathered = nil
                 if stream.claim != nil { messageEnded(stream) }
             case .refused(let status): return stream.abort(status)
             }

@@ -44,6 +44,8 @@ package class HTTP2Stream {
     final var claim: RequestClaim?
     final var outbound = OutboundMessages()
     final var assembler: MessageAssembler
+    /// The message that is being delivered, if it came in several chunks.
+    final var gathered: [UInt8]?
     /// The time at which the other side last accepted bytes of a message source.
     final var lastProgress = MonotonicTime(nanoseconds: 0)
     /// The index of the stream in `HTTP2Session.streams`.

@@ -21,6 +21,9 @@ struct MessageAssembler {
 
     /// True when the call's grpc-encoding allows the compressed flag.
     let isCompressionNegotiated: Bool
+    /// Set by a client, which takes the length of a response on trust, and so need not copy it while it
+    /// grows.
+    var reservesAtOnce = false
     private var prefix: UInt64 = 0
     private var prefixCount = 0
     private var partial: [UInt8] = []
@@ -53,7 +56,9 @@ struct MessageAssembler {
         let missing = length - partial.count
         let available = chunk.count - offset
         if available < missing {
-            if partial.isEmpty { partial.reserveCapacity(min(length, 3 * available)) }
+            if partial.isEmpty {
+                partial.reserveCapacity(reservesAtOnce ? length : min(length, 3 * available))
+            }
             unsafe partial.append(contentsOf: chunk[offset...])
             offset = chunk.count
             return .needsMore

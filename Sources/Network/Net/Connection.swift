@@ -76,6 +76,9 @@ package final class Connection: ReadinessHandler {
     package private(set) var failure: String?
     private let budget: ConnectionBudget
     private var lingering: Timer?
+    /// Input passes the machine by while this is set. It ends when the machine gets some again, because the
+    /// target has not taken all.
+    package var shortcut: Shortcut?
 
     private enum Closing { case open, whenFlushed, lingering, closed }
 
@@ -231,6 +234,7 @@ package final class Connection: ReadinessHandler {
     private func read(whenBehind piece: Int) {
         for _ in 0..<NetLimits.readsPerPass {
             guard closing == .open && !isReadingPaused || closing == .lingering else { return }
+            if shortcut != nil, takeShortcut() { continue }
             let usual = loop.readsLittle ? NetLimits.littleReadBytes : NetLimits.readBytes
             let size = loop.isBehind ? piece : usual
             let buffer = unsafe UnsafeMutableRawBufferPointer(rebasing: loop.readBuffer[..<size])
@@ -244,6 +248,7 @@ package final class Connection: ReadinessHandler {
             if count == 0 { return endInput() }
             lastRead = loop.now
             if closing == .open {
+                shortcut = nil
                 callMachine { unsafe $0.received(UnsafeRawBufferPointer(rebasing: buffer[..<count])) }
             }
             if count >= NetLimits.firstReadBytes { loop.didReadMuch() }
@@ -251,6 +256,19 @@ package final class Connection: ReadinessHandler {
             if loop.isBehind { break }
         }
         getInLine()
+    }
+
+    /// Returns whether there was input.
+    private func takeShortcut() -> Bool {
+        guard closing == .open, let target = shortcut?.target, target.closing == .open, !target.isBlocked,
+            let source = descriptor?.number, let sink = target.descriptor?.number,
+            let left = shortcut?.move(from: source, to: sink)
+        else { return false }
+        if left.isEmpty { return true }
+        shortcut = nil
+        // The buffer does not leave the closure.
+        unsafe left.withUnsafeBytes { bytes in callMachine { unsafe $0.received(bytes) } }
+        return true
     }
 
     private func endInput() {

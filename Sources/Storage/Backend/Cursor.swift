@@ -138,6 +138,7 @@ import Pacing
         if let block = unsafe block {
             index = unsafe block.lowerBound(of: key)
             if unsafe index < block.count && block.key(index).order(to: key) == 0 {
+                unsafe platform_prefetch_bytes(block[index].value.baseAddress, block[index].value.count)
                 return try unsafe verifiedRecord(of: block)
             }
         }
@@ -157,6 +158,8 @@ import Pacing
     private mutating func approach(_ key: UnsafeRawBufferPointer) throws(BackendError) {
         unsafe (block, isHeadVerified) = (nil, false)
         guard let node = try unsafe tree.step(MDB_SET_RANGE, from: key) else { return }
+        // The search in the head would wait for one line of memory after the other.
+        unsafe platform_prefetch_bytes(node.value.baseAddress, node.value.count)
         unsafe block = Block(node.value, bound: node.key)
         if unsafe block == nil { throw unsafe tree.generation.damage(at: node.value.baseAddress) }
     }

@@ -99,11 +99,21 @@ extension Flusher {
     /// Does one slice of work: prunes the keys of the next superseded records in the index, and notes the
     /// records, which the next flush deletes.
     mutating func lookForDeletions(_ report: inout FlushReport) throws(BackendError) {
+        if scan == nil { joinWaitingCompactions() }
         guard let compaction = compactions.first, mayDelete(compaction) else { return }
         let began = clock()
         if scan == nil { scan = begin(compaction) }
         guard scan?.isFull(pagesMax: share.pages) == false, !isHeldBack else { return }
         try slice(of: compactionBatch, pagesMax: share.pages, since: began, &report)
+    }
+
+    /// Each compaction takes a transaction of its own, but only the last ones have to, for their hashes. So
+    /// the earlier ones become one.
+    private mutating func joinWaitingCompactions() {
+        let earlier = compactions.dropLast(Limits.compactionHashesMax).prefix { mayDelete($0) }
+        guard earlier.count > 1, var joined = earlier.last else { return }
+        (joined.isWhole, joined.completions) = (false, earlier.flatMap(\.completions))
+        compactions.replaceSubrange(earlier.indices, with: [joined])
     }
 
     /// Does further slices until the next transaction has the records of its `share`.
@@ -167,7 +177,7 @@ extension Flusher {
         let compaction = compactions.removeFirst()
         keyspace.hashes.withLock { $0.finish() }
         keyspace.setDeleted(through: compaction.revision)
-        compaction.completion?()
+        for completion in compaction.completions { completion() }
     }
 
     private func begin(_ compaction: Compaction) -> CompactionScan {

@@ -225,7 +225,7 @@ package struct Flusher: ~Copyable {
     private mutating func startOverIfReplaced() {
         guard let replaced = keyspace.pending.withLock({ $0.replacement.take() }) else { return }
         let waiting =
-            (compactions + (sealed.take()?.compactions ?? [])).compactMap(\.completion) + replaced.completions
+            (compactions + (sealed.take()?.compactions ?? [])).flatMap(\.completions) + replaced.completions
         flushedThrough = replaced.through
         position = replaced.position
         compactions = replaced.unfinished.map { [$0] } ?? []

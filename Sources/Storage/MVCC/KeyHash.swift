@@ -1,6 +1,7 @@
 import CPlatform
 import Backend
 import Synchronization
+import Wire
 
 /// The answer of HashKV.
 package struct KeyspaceHash: Sendable, Equatable {
@@ -75,11 +76,6 @@ func crc32c(_ value: UInt32, _ bytes: [UInt8]) -> UInt32 {
 func crc32c(_ value: UInt32, _ bytes: UnsafeRawBufferPointer) -> UInt32 {
     guard let base = bytes.baseAddress else { return value }
     return unsafe platform_crc32c(value, base, bytes.count)
-}
-
-/// A key of bucket `key` as etcd stores it.
-private func etcdForm(_ key: [UInt8]) -> [UInt8] {
-    unsafe key.withUnsafeBytes { unsafe RevisionKey($0) }?.etcdBytes ?? key
 }
 
 extension Keyspace {
@@ -159,12 +155,15 @@ extension Keyspace {
             let image = try DatabaseImage(of: environment)
             for bucket in Bucket.allCases {
                 value = crc32c(value, Array(bucket.name.utf8))
+                guard bucket != .key else {
+                    try feed(image.records, to: &value)
+                    continue
+                }
                 try image.forEach(bucket) { key, record in
-                    // The buffers do not leave the closures.
-                    let key = unsafe key.withUnsafeBytes { unsafe [UInt8]($0) }
+                    let key = key.copied()
                     if bucket == .meta, MetaKey.unhashed.contains(key) { return true }
-                    value = crc32c(value, bucket == .key ? etcdForm(key) : key)
-                    value = unsafe record.withUnsafeBytes { unsafe crc32c(value, $0) }
+                    // The buffer does not leave the closure.
+                    value = unsafe record.withUnsafeBytes { unsafe crc32c(crc32c(value, key), $0) }
                     return true
                 }
             }
@@ -172,6 +171,18 @@ extension Keyspace {
             throw .backend(error)
         }
         return value
+    }
+
+    private func feed(_ records: HeldRecords, to value: inout UInt32) throws(BackendError) {
+        try records.forEach(depth: .head, releasing: .all) { key, head, size, checksum in
+            // The buffers do not leave the closures.
+            guard let key = unsafe key.withUnsafeBytes({ unsafe RevisionKey($0) }) else { return true }
+            value = unsafe head.withUnsafeBytes {
+                unsafe HashedRecord(key: key, start: $0, size: size, checksum: checksum).etcdChecksum(
+                    after: value)
+            }
+            return true
+        }
     }
 }
 

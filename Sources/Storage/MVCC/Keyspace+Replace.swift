@@ -78,7 +78,7 @@ extension Keyspace {
             pending = PendingFlush()
             pending.replacement = PendingFlush.Replaced(
                 through: keys.current, position: position, unfinished: keys.unfinished,
-                completions: earlier + dropped.compactMap(\.completion))
+                completions: earlier + dropped.flatMap(\.completions))
         }
     }
 }

@@ -28,6 +28,8 @@ enum Limits {
     /// The largest number of parts, because writing to very many in turns is slow. Larger databases have
     /// larger parts.
     static let loadPartsMax = 1024
+    /// Each loading thread remembers where up to 2 to the power of this many keys lie: 4 MiB.
+    static let recentKeyBitsMax = 18
     /// Records that are sampled for each part, to divide the keys.
     static let loadSamplesPerPart = 16
     /// The number of spans into which the records are divided for the threads that read them.

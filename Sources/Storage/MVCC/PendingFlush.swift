@@ -40,15 +40,18 @@ struct Compaction: Sendable {
     let previous: Int64
     /// False when the compaction was begun before a restart. Then its hash cannot be computed.
     var isWhole = true
-    let completion: (@Sendable () -> Void)?
+    /// Whether an operator waits for it.
+    var isUrgent = false
+    /// Its own, and those of earlier ones that it has taken over.
+    var completions: [@Sendable () -> Void] = []
 }
 
 /// What the apply thread has given to the flush thread to write in one transaction.
 struct PendingFlush {
     /// Oldest first.
     var changes: [BucketChange] = []
-    /// Where the change of each role is in `changes`.
-    var rolePlaces: [[UInt8]: Int] = [:]
+    /// Where the change of each role and user is in `changes`.
+    var accountPlaces: [Bucket: [[UInt8]: Int]] = [:]
     /// The bytes of the changes of leases, which count as unflushed.
     var leaseBytes = 0
     var hasSettings = false
@@ -77,7 +80,8 @@ struct PendingFlush {
         var completions: [@Sendable () -> Void]
     }
 
-    /// The record of a role may be large and change with each of many entries, so only its last is written.
+    /// The record of a role or a user may be large and change with each of many entries, so only its last is
+    /// written.
     mutating func add(_ added: [BucketChange]) {
         for change in added {
             if change.bucket == .lease {
@@ -85,12 +89,12 @@ struct PendingFlush {
             } else {
                 hasSettings = true
             }
-            if change.bucket == .authRoles {
-                if let place = rolePlaces[change.key] {
+            if change.bucket == .authRoles || change.bucket == .authUsers {
+                if let place = accountPlaces[change.bucket]?[change.key] {
                     changes[place] = change
                     continue
                 }
-                rolePlaces[change.key] = changes.count
+                accountPlaces[change.bucket, default: [:]][change.key] = changes.count
             }
             changes.append(change)
         }
@@ -99,7 +103,7 @@ struct PendingFlush {
     /// Takes out what was enqueued.
     mutating func takeBatch() -> PendingFlush {
         defer {
-            (changes, rolePlaces, compactions, through) = ([], [:], [], nil)
+            (changes, accountPlaces, compactions, through) = ([], [:], [], nil)
             (leaseBytes, hasSettings, entryCount) = (0, false, 0)
         }
         return self
@@ -109,13 +113,14 @@ struct PendingFlush {
     mutating func putBack(_ batch: PendingFlush) {
         changes = batch.changes + changes
         leaseBytes += batch.leaseBytes
-        rolePlaces = [:]
+        accountPlaces = [:]
         compactions = batch.compactions + compactions
         through = through ?? batch.through
     }
 
     mutating func takeStaged() {
-        for compaction in staged {
+        if let compaction = staged.last {
+            hasSettings = true
             let key = RevisionKey(Revision(main: compaction.revision))
             changes.append(BucketChange(.meta, key: MetaKey.scheduledCompactRev, value: key.etcdBytes))
         }
@@ -172,7 +177,10 @@ extension Keyspace {
         if revision <= previous { throw .compacted(previous) }
         if revision > currentRevision { throw .futureRevision }
         pending.withLock {
-            $0.staged.append(Compaction(revision: revision, previous: previous, completion: completion))
+            $0.staged.append(
+                Compaction(
+                    revision: revision, previous: previous, isUrgent: isUrgent,
+                    completions: completion.map { [$0] } ?? []))
         }
         lock.write { setCompacted(revision) }
         if isUrgent { needed.makeUrgent(through: revision) }
@@ -192,7 +200,7 @@ extension Keyspace {
     /// What the next flush has to do, for the `FlushPolicy`; nil if nothing was enqueued.
     package var unflushedWork: UnflushedWork? {
         pending.withLock { pending in
-            let isAwaited = !pending.compactions.isEmpty || pending.replacement != nil
+            let isAwaited = pending.compactions.contains(where: \.isUrgent) || pending.replacement != nil
             guard pending.through != nil || pending.replacement != nil else { return nil }
             return UnflushedWork(
                 bytes: unflushedBytes, changes: unflushedRecordCount + pending.changes.count,

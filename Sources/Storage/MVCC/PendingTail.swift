@@ -20,34 +20,32 @@ import Synchronization
     }
 
     static let bytesMax = 256 << 10
-    static let entriesMax = 1024
+    private static let entrySize = MemoryLayout<Entry>.stride
 
+    /// The entries fill it from its beginning and the records from its end, so that it has no room left over
+    /// for records of any size.
     private let bytes: UnsafeMutableRawPointer
-    private let capacity: Int
+    /// Bytes of memory the chunk holds.
+    let footprint: Int
     private let entries: UnsafeMutablePointer<Entry>
     private let published = Atomic(0)
     /// Only the appending thread uses it.
-    private var used = 0
+    private var lowestRecord: Int
 
     /// An empty chunk with room for at least one record of `size` bytes.
     init(fitting size: Int) {
-        capacity = max(size, Chunk.bytesMax)
-        unsafe bytes = .allocate(byteCount: capacity, alignment: 16)
-        unsafe entries = .allocate(capacity: Chunk.entriesMax)
+        footprint = max(size + Chunk.entrySize, Chunk.bytesMax)
+        lowestRecord = footprint
+        unsafe bytes = .allocate(byteCount: footprint, alignment: 16)
+        unsafe entries = bytes.assumingMemoryBound(to: Entry.self)
     }
 
-    deinit {
-        unsafe bytes.deallocate()
-        unsafe entries.deallocate()
-    }
+    deinit { unsafe bytes.deallocate() }
 
     var count: Int { published.load(ordering: .acquiring) }
 
-    /// Bytes of memory the chunk holds.
-    var footprint: Int { capacity + Chunk.entriesMax * MemoryLayout<Entry>.stride }
-
     func hasRoom(for size: Int) -> Bool {
-        published.load(ordering: .relaxed) < Chunk.entriesMax && used + size <= capacity
+        (published.load(ordering: .relaxed) + 1) * Chunk.entrySize + size <= lowestRecord
     }
 
     /// Reserves space for a record and returns its place. The caller writes the record before its revision is
@@ -61,14 +59,14 @@ import Synchronization
             storedInvariant(
                 last < revision, "The change at revision \(revision) was to follow the later one at \(last).")
         }
+        lowestRecord -= size
         unsafe (entries + index).initialize(
             to: Entry(
-                main: revision.main, sub: UInt32(revision.sub), offset: UInt32(used), size: UInt32(size),
+                main: revision.main, sub: UInt32(revision.sub), offset: UInt32(lowestRecord),
+                size: UInt32(size),
                 isTombstone: isTombstone))
-        let place = unsafe bytes + used
-        used += size
         published.store(index + 1, ordering: .releasing)
-        return unsafe place
+        return unsafe bytes + lowestRecord
     }
 
     func entry(_ index: Int) -> Entry {

@@ -55,19 +55,25 @@ package final class ReadPin: @unchecked Sendable {
     }
 
     /// A selection of matches that earlier ones have found, in any order. With `wantsKeys` it may have only
-    /// the first ones (`SelectionOptions.keyBytesMax`).
+    /// the first ones (`SelectionOptions.keyBytesMax`). Their records are read for the keys, unless those are
+    /// `known`.
     package func select(
-        _ matches: [Match], options: SelectionOptions, through reader: KeyspaceReader
+        _ matches: [Match], known: [ArraySlice<UInt8>]? = nil, options: SelectionOptions,
+        through reader: KeyspaceReader
     ) throws(MVCCError) -> Selection {
         var walk = RangeWalk(range: .all, revision: oldest, options: options)
         walk.isDone = true
         if options.wantsKeys {
-            try reader.require(matches)
+            try reader.require(known == nil ? .all : .leases, of: matches)
             try reader.openView(for: oldest...currentRevision)
         }
         for match in matches where walk.keys.count < options.keyBytesMax {
             walk.add(match)
             guard options.wantsKeys else { continue }
+            if let key = known?[walk.matches.count - 1] {
+                unsafe key.withUnsafeBytes { unsafe walk.addKey($0) }
+                continue
+            }
             // The key is copied while the view is open.
             guard let head = unsafe RecordHead(try reader.records.find(match)) else {
                 throw .damagedRecord(match.revision)

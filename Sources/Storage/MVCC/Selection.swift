@@ -66,6 +66,10 @@ package final class Selection {
         }
     }
 
+    package func keySize(_ index: Int) -> Int { keyRange(index).count }
+
+    package func appendKey(_ index: Int, to bytes: inout [UInt8]) { withKey(index) { bytes.appendSpan($0) } }
+
     private func keyRange(_ index: Int) -> Range<Int> {
         (index == 0 ? 0 : keyEnds[index - 1])..<keyEnds[index]
     }

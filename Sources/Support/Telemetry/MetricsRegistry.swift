@@ -8,6 +8,8 @@ package final class MetricsRegistry: Sendable {
         let name: String
         let help: String
         let source: Source
+        /// It is made when the metrics are first read.
+        var header: [UInt8] = []
     }
 
     enum Source: Sendable {
@@ -130,7 +132,11 @@ package final class MetricsRegistry: Sendable {
     var all: [Family] {
         families.withLock { table in
             if let sorted = table.sorted { return sorted }
-            let sorted = table.byName.values.sorted { $0.name < $1.name }
+            let sorted = table.byName.values.sorted { $0.name < $1.name }.map { family in
+                let header = MetricsText.header(
+                    name: family.name, help: family.help, kind: family.source.kind)
+                return Family(name: family.name, help: family.help, source: family.source, header: header)
+            }
             table.sorted = sorted
             return sorted
         }

@@ -8,10 +8,10 @@ extension MetricsRegistry {
     /// The whole answer of `/metrics`. Families that have labels, but no children yet, are left out.
     package func text() -> String {
         bringUpToDate()
-        var out = ""
+        var out: [UInt8] = []
         out.reserveCapacity(1 << 18)
         for family in all { MetricsText.append(family, to: &out) }
-        return out
+        return String(decoding: out, as: UTF8.self)
     }
 
     /// The answer of `/metrics?describe`: every family, also those without a value yet. A line has the name,
@@ -23,96 +23,83 @@ extension MetricsRegistry {
 }
 
 enum MetricsText {
-    static func append(_ family: MetricsRegistry.Family, to out: inout String) {
+    static func append(_ family: MetricsRegistry.Family, to out: inout [UInt8]) {
         let name = family.name
         switch family.source {
         case .counter(let counter): single(family, goNumber(Double(counter.value)), &out)
         case .gauge(let gauge): single(family, goNumber(gauge.value), &out)
         case .computed(let gauge): single(family, goNumber(gauge.value), &out)
         case .histogram(let histogram):
-            header(family, &out)
+            out += family.header
             lines(name, "", histogram, &out)
         case .counters(let labelled):
             let children = labelled.all
-            if !children.isEmpty { header(family, &out) }
+            if !children.isEmpty { out += family.header }
             for child in children {
                 line(name, child.labels, goNumber(Double(child.metric.value)), &out)
             }
         case .gauges(let labelled):
             let children = labelled.all
-            if !children.isEmpty { header(family, &out) }
+            if !children.isEmpty { out += family.header }
             for child in children { line(name, child.labels, goNumber(child.metric.value), &out) }
         case .histograms(let labelled):
             let children = labelled.all
-            if !children.isEmpty { header(family, &out) }
+            if !children.isEmpty { out += family.header }
             for child in children { lines(name, child.labels, child.metric, &out) }
         case .sampled(_, let read):
             if let value = read() { single(family, goNumber(value), &out) }
         }
     }
 
-    private static func single(_ family: MetricsRegistry.Family, _ value: String, _ out: inout String) {
-        header(family, &out)
+    private static func single(_ family: MetricsRegistry.Family, _ value: String, _ out: inout [UInt8]) {
+        out += family.header
         line(family.name, "", value, &out)
     }
 
-    private static func header(_ family: MetricsRegistry.Family, _ out: inout String) {
-        out += "# HELP "
-        out += family.name
-        out += " "
-        for character in family.help.unicodeScalars {
-            switch character {
-            case "\\": out += "\\\\"
-            case "\n": out += "\\n"
-            default: out.unicodeScalars.append(character)
-            }
-        }
-        out += "\n# TYPE "
-        out += family.name
-        out += " "
-        out += family.source.kind
-        out += "\n"
-    }
-
-    private static func line(_ name: String, _ labels: String, _ value: String, _ out: inout String) {
-        out += name
+    private static func line(_ name: String, _ labels: String, _ value: String, _ out: inout [UInt8]) {
+        out += name.utf8
         if !labels.isEmpty {
-            out += "{"
-            out += labels
-            out += "}"
+            out.append(UInt8(ascii: "{"))
+            out += labels.utf8
+            out.append(UInt8(ascii: "}"))
         }
-        out += " "
-        out += value
-        out += "\n"
+        out.append(UInt8(ascii: " "))
+        out += value.utf8
+        out.append(UInt8(ascii: "\n"))
     }
 
     private static func lines(
-        _ name: String, _ labels: String, _ histogram: Histogram, _ out: inout String
+        _ name: String, _ labels: String, _ histogram: Histogram, _ out: inout [UInt8]
     ) {
         let (cumulative, count, sum) = histogram.snapshot
         let prefix = name + "_bucket{" + (labels.isEmpty ? "" : labels + ",") + "le=\""
         for (bound, below) in zip(histogram.boundTexts, cumulative) {
-            out += prefix
-            out += bound
-            out += "\"} "
-            out += String(below)
-            out += "\n"
+            out += prefix.utf8
+            out += bound.utf8
+            out += "\"} ".utf8
+            out += String(below).utf8
+            out.append(UInt8(ascii: "\n"))
         }
-        out += prefix
-        out += "+Inf\"} "
-        out += String(count)
-        out += "\n"
+        out += prefix.utf8
+        out += "+Inf\"} ".utf8
+        out += String(count).utf8
+        out.append(UInt8(ascii: "\n"))
         line(name + "_sum", labels, goNumber(sum), &out)
         line(name + "_count", labels, String(count), &out)
     }
 
-    /// Escapes the value of a label.
-    static func escaped(_ value: String) -> String {
+    /// The lines HELP and TYPE.
+    static func header(name: String, help: String, kind: String) -> [UInt8] {
+        Array("# HELP \(name) \(escaped(help, escapesQuotes: false))\n# TYPE \(name) \(kind)\n".utf8)
+    }
+
+    /// Escapes the value of a label, or a help text.
+    static func escaped(_ value: String, escapesQuotes: Bool = true) -> String {
         var out = ""
         for character in value.unicodeScalars {
             switch character {
             case "\\": out += "\\\\"
-            case "\"": out += "\\\""
+            case "\"" where escapesQuotes: out += "\\\""
             case "\n": out += "\\n"
             default: out.unicodeScalars.append(character)
             }

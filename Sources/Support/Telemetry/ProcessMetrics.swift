@@ -1,4 +1,5 @@
 import Glibc
+import Wire
 
 /// `process_*`, `os_fd_*`, and the nearest equivalents of the `go_*` metrics on etcd's dashboards. They are
 /// read from `/proc` when the metrics are read. Source: proc(5).
@@ -17,7 +18,7 @@ package enum ProcessMetrics {
             limit(RLIMIT_AS.rawValue)
         }
         r.sampled("process_start_time_seconds", "When the process began, in Unix time.", kind: "gauge") {
-            guard let status = ProcessStatus.read(), let boot = ProcessStatus.bootTime() else { return nil }
+            guard let status = ProcessStatus.read(), let boot = ProcessStatus.bootTime else { return nil }
             return boot + Double(status.startTicks) / ProcessStatus.ticksPerSecond
         }
         for name in ["process_open_fds", "os_fd_used"] {
@@ -93,8 +94,8 @@ struct ProcessStatus: Equatable {
 
     /// The fields are counted after the last `)`, because the name of the command may contain any character.
     static func parse(_ text: String) -> ProcessStatus? {
-        guard let end = text.lastIndex(of: ")") else { return nil }
-        let fields = text[text.index(after: end)...].split { $0 == " " || $0 == "\n" }
+        guard let end = text.utf8.lastIndex(of: UInt8(ascii: ")")) else { return nil }
+        let fields = text[text.utf8.index(after: end)...].parts(between: " ", "\n")
         // The first field after the name is field 3 of proc(5).
         guard fields.count > 21, let user = UInt64(fields[11]), let system = UInt64(fields[12]),
             let threads = UInt64(fields[17]), let start = UInt64(fields[19]), let bytes = UInt64(fields[20]),
@@ -108,7 +109,7 @@ struct ProcessStatus: Equatable {
     /// The number of resident pages that belong to no file: not to the program and not to the database.
     static func anonymousPages() -> UInt64? {
         guard let text = text(of: "/proc/self/statm") else { return nil }
-        let fields = text.split(separator: " ")
+        let fields = text.parts(between: " ")
         guard fields.count > 2, let resident = UInt64(fields[1]), let shared = UInt64(fields[2]) else {
             return nil
         }
@@ -116,13 +117,13 @@ struct ProcessStatus: Equatable {
     }
 
     /// The time at which the machine was started, in seconds since 1970.
-    static func bootTime() -> Double? {
+    static let bootTime: Double? = {
         guard let text = text(of: "/proc/stat") else { return nil }
-        for line in text.split(separator: "\n") where line.hasPrefix("btime ") {
+        for line in text.parts(between: "\n") where line.hasPrefix("btime ") {
             return Double(line.dropFirst(6))
         }
         return nil
-    }
+    }()
 
     fileprivate static func text(of path: String) -> String? {
         let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
@@ -150,9 +151,9 @@ struct NetworkBytes: Equatable {
 
     /// Each group has a line of names and, behind it, one of values.
     static func parse(_ text: String) -> NetworkBytes? {
-        let lines = text.split(separator: "\n").filter { $0.hasPrefix("IpExt:") }
+        let lines = text.parts(between: "\n").filter { $0.hasPrefix("IpExt:") }
         guard lines.count == 2 else { return nil }
-        let names = lines[0].split(separator: " "), values = lines[1].split(separator: " ")
+        let names = lines[0].parts(between: " "), values = lines[1].parts(between: " ")
         func value(_ name: String) -> UInt64? {
             names.firstIndex { $0 == name }.flatMap { $0 < values.count ? UInt64(values[$0]) : nil }
         }

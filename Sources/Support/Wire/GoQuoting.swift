@@ -1,22 +1,43 @@
 /// Bytes in double quotes as Go's `%q` has them (strconv.Quote): UTF-8 kept where it is printable, otherwise
 /// `\xNN`, `\uNNNN` and `\UNNNNNNNN`, with Go's short escapes.
-package func goQuoted(_ bytes: some Collection<UInt8>) -> String {
-    let bytes = Array(bytes)
-    var text = "\""
-    var position = 0
-    while position < bytes.count {
-        let length = utf8Length(bytes, at: position)
-        let scalars = String(decoding: bytes[position..<(position + max(length, 1))], as: UTF8.self)
-            .unicodeScalars
-        if length > 0, let scalar = scalars.first {
-            text += goEscaped(scalar)
-            position += length
-        } else {
-            text += "\\x" + hexByte(bytes[position])
-            position += 1
+@inlinable package func goQuoted(_ bytes: some Collection<UInt8>) -> String {
+    var quoted: [UInt8] = []
+    quoted.appendGoQuoted(Array(bytes))
+    return String(decoding: quoted, as: UTF8.self)
+}
+
+extension [UInt8] {
+    /// Appends what `goQuoted` gives.
+    @usableFromInline package mutating func appendGoQuoted(_ bytes: [UInt8]) {
+        // No byte becomes more than four: a character of two bytes takes six, and one of four takes ten.
+        append(addingCapacity: 4 * bytes.count + 2) { output in
+            output.append(UInt8(ascii: "\""))
+            var position = 0
+            while position < bytes.count {
+                let byte = bytes[position]
+                let scalar = byte < 0xc2 ? nil : bytes.scalar(at: position)
+                position += scalar?.utf8.count ?? 1
+                if let scalar {
+                    for byte in goEscaped(scalar).utf8 { output.append(byte) }
+                } else if let letter = goEscapeLetter(byte) {
+                    output.append(UInt8(ascii: "\\"))
+                    output.append(letter)
+                } else if (0x20..<0x7f).contains(byte) {
+                    output.append(byte)
+                } else {
+                    output.appendHexEscape(byte)
+                }
+            }
+            output.append(UInt8(ascii: "\""))
         }
     }
-    return text + "\""
+
+    /// The character of several bytes that begins at `position`; nil if they are no UTF-8.
+    private func scalar(at position: Int) -> Unicode.Scalar? {
+        var (decoder, rest) = (UTF8(), self[position...].makeIterator())
+        if case .scalarValue(let scalar) = decoder.decode(&rest) { return scalar }
+        return nil
+    }
 }
 
 /// The same of a text.
@@ -27,20 +48,20 @@ package func goList(_ values: some Sequence<some CustomStringConvertible>) -> St
     "[" + values.map(\.description).joined(separator: " ") + "]"
 }
 
-func goEscaped(_ scalar: Unicode.Scalar) -> String {
-    switch scalar {
-    case "\"": "\\\""
-    case "\\": "\\\\"
-    case "\u{7}": "\\a"
-    case "\u{8}": "\\b"
-    case "\u{c}": "\\f"
-    case "\n": "\\n"
-    case "\r": "\\r"
-    case "\t": "\\t"
-    case "\u{b}": "\\v"
-    case "\u{0}"..<"\u{20}", "\u{7f}": "\\x" + hexByte(UInt8(scalar.value))
-    default: isPrintable(scalar) ? String(scalar) : unicodeEscape(scalar)
+/// What follows the backslash in a short escape.
+private func goEscapeLetter(_ byte: UInt8) -> UInt8? {
+    switch byte {
+    case UInt8(ascii: "\""), UInt8(ascii: "\\"): byte
+    case 7...13: escapeLetters[Int(byte) - 7]
+    default: nil
     }
+}
+
+private let escapeLetters = Array("abtnvfr".utf8)
+
+func goEscaped(_ scalar: Unicode.Scalar) -> String {
+    if scalar.isASCII { return String(goQuoted([UInt8(scalar.value)]).dropFirst().dropLast()) }
+    return isPrintable(scalar) ? String(scalar) : unicodeEscape(scalar)
 }
 
 func isPrintable(_ scalar: Unicode.Scalar) -> Bool {
@@ -54,19 +75,4 @@ func isPrintable(_ scalar: Unicode.Scalar) -> Bool {
 /// `\uNNNN`, or `\UNNNNNNNN` beyond the basic plane.
 private func unicodeEscape(_ scalar: Unicode.Scalar) -> String {
     scalar.value > 0xffff ? "\\U" + hexText(scalar.value, width: 8) : "\\u" + hexText(scalar.value, width: 4)
-}
-
-/// Bytes of the valid UTF-8 sequence at `position`; 0 when there is none.
-private func utf8Length(_ bytes: [UInt8], at position: Int) -> Int {
-    let length: Int
-    switch bytes[position] {
-    case ..<0x80: return 1
-    case 0xc2..<0xe0: length = 2
-    case 0xe0..<0xf0: length = 3
-    case 0xf0..<0xf5: length = 4
-    default: return 0
-    }
-    guard position + length <= bytes.count else { return 0 }
-    let slice = bytes[position..<(position + length)]
-    return String(validating: slice, as: UTF8.self) == nil ? 0 : length
 }

@@ -8,7 +8,29 @@ package func hexText(_ number: some BinaryInteger, width: Int = 1) -> String {
 package func hexText(_ bytes: some Sequence<UInt8>) -> String { bytes.reduce(into: "") { $0 += hexByte($1) } }
 
 /// A byte as two lower-case hexadecimal digits.
-package func hexByte(_ byte: UInt8) -> String { (byte < 16 ? "0" : "") + String(byte, radix: 16) }
+package func hexByte(_ byte: UInt8) -> String {
+    String(decoding: [hexLetter(byte >> 4), hexLetter(byte & 15)], as: UTF8.self)
+}
+
+private func hexLetter(_ digit: UInt8) -> UInt8 { digit + (digit < 10 ? 0x30 : 0x57) }
+
+extension OutputSpan<UInt8> {
+    /// Appends a byte as `\xNN`.
+    @_lifetime(self: copy self)
+    @inline(__always) mutating func appendHexEscape(_ byte: UInt8) {
+        append(UInt8(ascii: "\\"))
+        append(UInt8(ascii: "x"))
+        append(hexLetter(byte >> 4))
+        append(hexLetter(byte & 15))
+    }
+}
+
+extension [UInt8] {
+    /// Appends each byte as `\xNN`.
+    package mutating func appendHexEscapes(_ bytes: [UInt8]) {
+        append(addingCapacity: 4 * bytes.count) { for byte in bytes { $0.appendHexEscape(byte) } }
+    }
+}
 
 /// The digits with zeros before them, up to `width` characters.
 package func zeroPadded(_ digits: String, to width: Int) -> String {

@@ -160,7 +160,7 @@ extension JSONWriter {
         escapes.quote(value, into: &bytes)
     }
 
-    package mutating func base64(_ name: String? = nil, _ value: [UInt8]) {
+    @usableFromInline package mutating func base64(_ name: String? = nil, _ value: [UInt8]) {
         if let name { key(name) }
         // The span ends with the call.
         unsafe base64(of: value.span.bytes, 0..<value.count)
@@ -177,7 +177,7 @@ extension JSONWriter {
         if value { flag(name, value) }
     }
 
-    package mutating func number(_ name: String, omitEmpty value: some FixedWidthInteger) {
+    @inlinable package mutating func number(_ name: String, omitEmpty value: some FixedWidthInteger) {
         if value != 0 { number(name, value) }
     }
 
@@ -189,7 +189,7 @@ extension JSONWriter {
         array(name, omitEmpty: values) { $0.text(nil, $1) }
     }
 
-    package mutating func base64(_ name: String, omitEmpty value: some Collection<UInt8>) {
+    @inlinable package mutating func base64(_ name: String, omitEmpty value: some Collection<UInt8>) {
         if !value.isEmpty { base64(name, Array(value)) }
     }
 

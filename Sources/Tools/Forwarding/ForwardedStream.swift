@@ -6,6 +6,8 @@ import Net
 final class ForwardedStream: ByteMachine {
     /// The number of bytes waiting for the other connection at which reading stops.
     private static let waitingMax = 256 * 1024
+    /// After so many bytes at once the next ones are moved by the kernel. For fewer that takes more calls.
+    private static let bulkMin = 16 * 1024
 
     private static let tlsHandshake: UInt8 = 22
     private static let http2Preface = Array("PRI".utf8)
@@ -20,11 +22,17 @@ final class ForwardedStream: ByteMachine {
     private var opening: [UInt8] = []
     private var hasResponse = false
 
-    private init(_ connection: Connection) { self.connection = connection }
+    private let pipe: Shortcut.Pipe
+
+    private init(_ connection: Connection, _ pipe: Shortcut.Pipe) {
+        (self.connection, self.pipe) = (connection, pipe)
+    }
 
     /// Connects two connections that have no machine yet, and returns the client's side.
-    static func join(_ client: Connection, _ member: Connection) -> ForwardedStream {
-        let (here, there) = (ForwardedStream(client), ForwardedStream(member))
+    static func join(_ client: Connection, _ member: Connection, through pipe: Shortcut.Pipe)
+        -> ForwardedStream
+    {
+        let (here, there) = (ForwardedStream(client, pipe), ForwardedStream(member, pipe))
         (here.other, there.other) = (there, here)
         do throws(NetError) {
             try client.attach(here)
@@ -58,6 +66,9 @@ final class ForwardedStream: ByteMachine {
         unsafe waiting.withUnsafeBytes { unsafe buffer.copyMemory(from: .init(rebasing: $0[range])) }
         start += count
         if start == waiting.count {
+            if start >= Self.bulkMin, let connection {
+                other?.connection?.shortcut = Shortcut(to: connection, through: pipe)
+            }
             waiting.removeAll(keepingCapacity: waiting.capacity <= Self.waitingMax)
             start = 0
             other?.connection?.resumeReading()

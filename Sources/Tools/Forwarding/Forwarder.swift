@@ -16,6 +16,7 @@ final class Forwarder {
     private let loop: EventLoop
     private let connector: Connector
     private let budget: ConnectionBudget
+    private let pipe: Shortcut.Pipe
     private var targets: ForwardingTargets
     private var dials: [ObjectIdentifier: ConnectAttempt] = [:]
 
@@ -28,6 +29,8 @@ final class Forwarder {
         self.logger = logger
         self.budget = budget
         loop = try EventLoop(doorbell: try Doorbell())
+        pipe = try Shortcut.Pipe()
+        signal(SIGPIPE, SIG_IGN)
         connector = Connector(loop: loop, budget: budget)
         targets = ForwardingTargets(try Self.find(options))
     }
@@ -107,7 +110,7 @@ final class Forwarder {
             switch result {
             case .success(let member):
                 targets.dialled(target, restsUntil: nil)
-                let stream = ForwardedStream.join(client, member)
+                let stream = ForwardedStream.join(client, member, through: pipe)
                 loop.schedule(after: Self.handshakeTimeout) { [unowned self] in
                     guard stream.awaitsHandshake, targets.hasAlternative(to: target, at: loop.now) else {
                         return

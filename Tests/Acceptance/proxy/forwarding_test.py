@@ -1,7 +1,12 @@
 """`etcd gateway start`: one address for a whole cluster."""
 
+import contextlib
+import random
 import signal
+import socket
 import subprocess
+import threading
+import time
 
 import pytest
 
@@ -43,3 +48,27 @@ def test_a_client_of_nobody_is_sent_away():
 def test_what_cannot_be_done_is_named(words, complaint):
     done = subprocess.run([OURS, "gateway", *words], capture_output=True, text=True, timeout=10)
     assert done.returncode == 1 and complaint in done.stderr
+
+
+@pytest.mark.parametrize("pause", [0, 0.002])
+def test_a_long_stream_arrives_whole_at_a_quick_and_at_a_slow_reader(pause):
+    sent = random.Random(1).randbytes(32 << 20)
+
+    def serve():
+        for _ in range(2):
+            with listener.accept()[0] as member, contextlib.suppress(ConnectionError):
+                member.sendall(sent)
+
+    with socket.create_server(("127.0.0.1", 0)) as listener, \
+            Gateway(f"--endpoints=127.0.0.1:{listener.getsockname()[1]}") as gateway:
+        threading.Thread(target=serve, daemon=True).start()
+        address = ("127.0.0.1", int(gateway.address.split(":")[1]))
+        # The first client leaves in the middle, which must not harm the next.
+        for wanted in (len(sent) // 4, len(sent) + 1):
+            received = bytearray()
+            with socket.create_connection(address, 30) as client:
+                while len(received) < wanted and (piece := client.recv(100_000)):
+                    received += piece
+                    time.sleep(pause)
+            assert received == sent[:len(received)]
+        assert len(received) == len(sent)

@@ -37,7 +37,7 @@ import Testing
     @Test(arguments: ["", "max 100000", "-1 100000", "100000 0", "words"])
     func `what sets no limit or cannot be understood leaves the defaults`(text: String) {
         let found = group("0::/\nnonsense\n", "short\n" + Self.version2, ["/cg/cpu.max": text])
-        #expect(found == ControlGroup { _ in nil } && found.processors == nil)
+        #expect(found.memoryBytes == nil && found.processors == nil)
         #expect(ServerConfiguration().inflightBytes(in: found) == 64 << 20)
     }
 

@@ -125,16 +125,17 @@ import Testing
         #expect(keyspace.flushDelay() == .seconds(5))
     }
 
-    @Test func `a compaction makes a flush due, because somebody may wait for its end`() throws {
+    @Test(arguments: [false, true])
+    func `a compaction makes a flush due, at once if somebody waits for its end`(isUrgent: Bool) throws {
         let keyspaceScratch = Scratch()
         defer { withExtendedLifetime(keyspaceScratch) {} }
         let keyspace = try Keyspace(in: keyspaceScratch)
         var flusher = Flusher(keyspace)
         keyspace.put("k", "")
-        try keyspace.compact(at: keyspace.currentRevision)
+        try keyspace.compact(at: keyspace.currentRevision, isUrgent: isUrgent)
         #expect(keyspace.flushDelay() == nil)
         keyspace.enqueueFlush([], position: 1)
-        #expect(keyspace.flushDelay() == .zero)
+        #expect(keyspace.flushDelay() == (isUrgent ? .zero : .milliseconds(100)))
         _ = try flusher.flush()
         #expect(keyspace.flushDelay() == nil)
     }

@@ -46,7 +46,7 @@ import Testing
         defer { withExtendedLifetime(scratch) {} }
         let keyspace = try Keyspace(in: scratch)
         var flusher = Flusher(keyspace)
-        for number in 0..<3000 { keyspace.put(Self.key(number), [1]) }
+        for number in 0..<3000 { keyspace.put(Self.key(number), Array(repeating: 1, count: 100)) }
         keyspace.enqueueFlush([], position: 1)
         _ = try flusher.flush()
         let whole = try keyspace.makeReader().select(KeyRange(key: Self.key(0)))

@@ -181,6 +181,17 @@ import Testing
         #expect(counts == [750, 750, 750, 750, 0])
     }
 
+    @Test func `a long lease is not put off by a crowd of short ones, and a short one by none`() throws {
+        let lessor = Lessor(minimumTTL: 2)
+        for id in Int64(1)...3002 {
+            _ = try lessor.grant(id: id, ttl: id > 2 ? 10 : id > 1 ? 100 : 5, at: .zero)
+        }
+        _ = try lessor.grant(id: 3003, ttl: 11, at: .zero)
+        lessor.promote(extending: .seconds(1), at: .zero)
+        let left = [1, 2, 3003].map { lessor.timeToLive(id: $0, wantsKeys: false, at: .zero)?.remaining }
+        #expect(left == [6, 101, 15])
+    }
+
     @Test func `a key belongs to the lease of its last put`() throws {
         let lessor = Lessor(minimumTTL: 2)
         _ = try lessor.grant(id: 1, ttl: 10, at: .zero)

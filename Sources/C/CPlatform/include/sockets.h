@@ -81,6 +81,10 @@ int platform_connect_loopback(uint16_t port);
 int64_t platform_read(int descriptor, void *bytes, size_t count);
 /// MSG_NOSIGNAL: a closed peer is -EPIPE, never SIGPIPE.
 int64_t platform_write(int descriptor, const void *bytes, size_t count);
+/// A pipe that never blocks, and that holds `size` bytes if the system allows so many.
+int platform_pipe(int ends[2], int size);
+/// Moves bytes between a socket and a pipe. A closed peer raises SIGPIPE.
+int64_t platform_splice(int from, int to, size_t count);
 /// The written bytes that the peer has not acknowledged.
 int platform_unacknowledged_bytes(int descriptor);
 int platform_shutdown_write(int descriptor);

@@ -48,8 +48,7 @@ final class MessageStream: GRPCResponseHandler {
     }
 
     func message(_ call: GRPCClientCall, _ bytes: borrowing RawSpan) {
-        // The buffer does not leave the closure; Array copies it.
-        let message = unsafe bytes.withUnsafeBytes { unsafe Array($0) }
+        let message = call.keep(bytes)
         if let reader = reader.take() { return reader.resume(returning: .messages([message])) }
         messages.append(message)
         heldBytes += message.count

@@ -256,8 +256,7 @@ private final class UnaryAnswer: GRPCResponseHandler {
     }
 
     func message(_ call: GRPCClientCall, _ bytes: borrowing RawSpan) {
-        // The buffer does not leave the closure; Array copies it.
-        message = unsafe bytes.withUnsafeBytes { unsafe Array($0) }
+        message = call.keep(bytes)
     }
 
     func ended(_ call: GRPCClientCall, _ status: GRPCStatus) { end(status, mayHaveRun: call.mayHaveRun) }

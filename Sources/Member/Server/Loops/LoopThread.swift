@@ -49,29 +49,37 @@ final class LoopThread {
     func run() {
         driver.services.clients?.loop = loop
         loop.onWake { [unowned self] in driver.takeMail(other: handle) }
-        loop.atEndOfPass { [driver] in driver.endPass() }
+        loop.atEndOfPass { [unowned self] in
+            driver.endPass()
+            goOnStopping()
+        }
         tick()
         loop.run()
     }
 
     private func tick() {
         driver.tick(at: loop.now)
-        let services = driver.services
-        var interval = Self.endingTickInterval
+        let interval = if case .serving = phase { Self.tickInterval } else { Self.endingTickInterval }
+        loop.schedule(after: interval) { [unowned self] in tick() }
+    }
+
+    /// Enters the next phase of a stop if the present one is over. Each gets at least one pass.
+    private func goOnStopping() {
         switch phase {
-        case .serving: interval = Self.tickInterval
+        case .serving: return
         case .leaving(let deadline):
-            guard listeners.isIdle || loop.now >= deadline else { break }
-            services.drain()
+            guard listeners.isIdle || loop.now >= deadline else { return }
+            driver.services.drain()
             phase = .draining(deadline: deadline + (grace - Self.leavingTime))
         case .draining(let deadline):
-            guard services.isDrained || loop.now >= deadline else { break }
-            services.shutdown()
+            guard driver.services.isDrained || loop.now >= deadline else { return }
+            driver.services.shutdown()
             phase = .closing(deadline: loop.now + Self.closingTime)
         case .closing(let deadline):
-            if listeners.isIdle || loop.now >= deadline { return loop.stop() }
+            if listeners.isIdle || loop.now >= deadline { loop.stop() }
+            return
         }
-        loop.schedule(after: interval) { [unowned self] in tick() }
+        loop.schedule(after: .zero) {}
     }
 
     private func handle(_ input: LoopInput) {

@@ -1,5 +1,6 @@
 import Invariants
 import Net
+import Wire
 
 /// Receives the answer to a call. All methods are called on the thread of the loop, and none after `ended`.
 package protocol GRPCResponseHandler: AnyObject {
@@ -49,7 +50,11 @@ package final class GRPCClientCall: HTTP2Stream {
         self.deadline = deadline
         self.handler = handler
         super.init(streamID: 0, assembler: MessageAssembler(isCompressionNegotiated: false))
+        assembler.reservesAtOnce = true
     }
+
+    /// The message that the handler is being given, to keep. One that came in several frames is not copied.
+    package func keep(_ message: borrowing RawSpan) -> [UInt8] { gathered ?? message.copied() }
 
     /// Queues one message.
     package func send(_ message: [UInt8]) {

@@ -19,18 +19,24 @@ enum Input {
     /// The next line without its line feed; nil at the end. A last line that has none counts only with
     /// `orRest`, as for Go's ReadString.
     static func line(orRest: Bool = false) -> [UInt8]? {
-        var line: [UInt8] = []
-        var byte: UInt8 = 0
-        while true {
-            // One byte into one byte: what follows belongs to whoever reads next, maybe another program.
-            switch unsafe read(0, &byte, 1) {
-            case 1 where byte == UInt8(ascii: "\n"): return line
-            case 1: line.append(byte)
-            case 0: return orRest && !line.isEmpty ? line : nil
-            default: if errno != EINTR { return nil }
-            }
-        }
+        guard let file = unsafe stream.file else { return nil }
+        var (buffer, capacity) = unsafe (UnsafeMutablePointer<CChar>?.none, 0)
+        defer { unsafe free(buffer) }
+        // getline allocates the buffer, and fills so many bytes of it.
+        let count = unsafe getline(&buffer, &capacity, file)
+        var line = unsafe [UInt8](UnsafeRawBufferPointer(start: buffer, count: max(count, 0)))
+        guard line.last == UInt8(ascii: "\n") else { return orRest && !line.isEmpty ? line : nil }
+        line.removeLast()
+        return line
     }
+
+    /// It reads ahead, so no command calls `rest` after `line`.
+    @safe private struct Stream: @unchecked Sendable {
+        // Sendable: each call of the C library locks the file.
+        let file = unsafe fdopen(0, "r")
+    }
+
+    private static let stream = Stream()
 
     /// Its lines until it ends, read by a thread of their own: a task that waits would keep others from
     /// running.

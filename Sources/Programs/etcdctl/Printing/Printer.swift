@@ -81,25 +81,33 @@ final class Printer {
 
     /// Returns a key as one word of a line. It is quoted if it has blanks, or bytes that are not printable.
     func word(_ key: some Collection<UInt8>) -> String {
-        if isHex { return String(decoding: Self.escaped(key), as: UTF8.self) }
+        if isHex {
+            var escaped: [UInt8] = []
+            escaped.appendHexEscapes(Array(key))
+            return String(decoding: escaped, as: UTF8.self)
+        }
         let quoted = goQuoted(key)
         let isPlain = quoted.utf8.count == key.count + 2 && !key.contains(0x20)
         return isPlain ? String(decoding: key, as: UTF8.self) : quoted
     }
 
     private func bytes(_ bytes: some Collection<UInt8>) {
-        if isHex { output.write(Self.escaped(bytes)) } else { output.write(Array(bytes)) }
-        output.write("\n")
-    }
-
-    private static func escaped(_ bytes: some Collection<UInt8>) -> [UInt8] {
-        bytes.reduce(into: []) { $0 += "\\x\(hexByte($1))".utf8 }
+        output.line { if isHex { $0.appendHexEscapes(Array(bytes)) } else { $0 += bytes } }
     }
 
     // Pieces of the fields format.
 
     func field(_ name: String, _ value: some CustomStringConvertible) {
-        output.line("\"\(name)\" : \(value)")
+        field(name) { $0 += value.description.utf8 }
+    }
+
+    private func field(_ name: String, value: (inout [UInt8]) -> Void) {
+        output.line { line in
+            line.append(UInt8(ascii: "\""))
+            line += name.utf8
+            line += "\" : ".utf8
+            value(&line)
+        }
     }
 
     func header(_ header: ResponseHeader) {
@@ -118,11 +126,11 @@ final class Printer {
     func lease(_ name: String, _ number: Int64) { field(name, isHex ? leaseText(number) : String(number)) }
 
     func fields(_ pair: KeyValue, prefix: String = "") {
-        field(prefix + "Key", goQuoted(pair.key))
+        field(prefix + "Key") { $0.appendGoQuoted(Array(pair.key)) }
         field(prefix + "CreateRevision", pair.createRevision)
         field(prefix + "ModRevision", pair.modRevision)
         field(prefix + "Version", pair.version)
-        field(prefix + "Value", goQuoted(pair.value))
+        field(prefix + "Value") { $0.appendGoQuoted(Array(pair.value)) }
         lease(prefix + "Lease", pair.lease)
     }
 }

@@ -65,7 +65,7 @@ struct KeyCuts {
 /// The 8 bytes behind the first `prefix` ones, big-endian and padded with zeros. When two heads are equal,
 /// the keys must be compared.
 @inline(__always)
-func sortingHead(_ key: UnsafeRawBufferPointer, after prefix: Int) -> UInt64 {
+package func sortingHead(_ key: UnsafeRawBufferPointer, after prefix: Int) -> UInt64 {
     if key.count >= prefix + 8 {
         return unsafe UInt64(bigEndian: key.loadUnaligned(fromByteOffset: prefix, as: UInt64.self))
     }

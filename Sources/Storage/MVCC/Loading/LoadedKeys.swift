@@ -82,15 +82,34 @@ struct LoadedKeys {
     /// The compaction whose records are not all deleted.
     var unfinished: Compaction? {
         guard scheduled > finished else { return nil }
-        return Compaction(revision: scheduled, previous: finished, isWhole: false, completion: nil)
+        return Compaction(revision: scheduled, previous: finished, isWhole: false)
     }
 
-    private static func compactionRevision(
+    fileprivate static func compactionRevision(
         _ transaction: borrowing ReadTransaction, _ key: [UInt8]
     ) throws(BackendError) -> Int64 {
         guard let value = try transaction.value(.meta, key), let key = RevisionKey(etcdBytes: value) else {
             return -1
         }
         return key.revision.main
+    }
+}
+
+extension Keyspace {
+    /// The revisions with which a keyspace of this database would open. It reads only the last record.
+    package static func revisions(in environment: Environment) throws(MVCCError) -> (
+        current: Int64, compacted: Int64
+    ) {
+        do throws(BackendError) {
+            let transaction = try environment.read()
+            let compacted = try max(
+                LoadedKeys.compactionRevision(transaction, MetaKey.scheduledCompactRev),
+                LoadedKeys.compactionRevision(transaction, MetaKey.finishedCompactRev))
+            var cursor = try Cursor(transaction, .key)
+            let newest = try unsafe cursor.last().flatMap { unsafe RevisionKey($0.key) }?.revision.main
+            return (max(newest ?? 1, compacted), compacted)
+        } catch {
+            throw .backend(error)
+        }
     }
 }

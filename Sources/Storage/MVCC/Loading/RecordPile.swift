@@ -4,8 +4,13 @@ import Glibc
 /// A record on its way from the database to the index: what the index needs of it, and its key.
 ///
 ///     0  Change, 32 bytes     32  size of the key, u32     36  the key
+///
+/// If the top bit of the size is set, the address of an earlier copy stands in the place of the key. So a
+/// long history takes little more memory here than in the index.
 @safe struct LoadedRecord {
     static let headSize = 36
+    static let addressSize = MemoryLayout<UInt>.size
+    static let sharesKey: UInt32 = 1 << 31
 
     let base: UnsafeRawPointer
 
@@ -14,8 +19,44 @@ import Glibc
     // `GrowingPile.add` wrote all of it.
     @inline(__always) var change: Change { unsafe base.loadUnaligned(as: Change.self) }
     @inline(__always) var key: UnsafeRawBufferPointer {
-        let size = unsafe base.loadUnaligned(fromByteOffset: 32, as: UInt32.self)
-        return unsafe UnsafeRawBufferPointer(start: base + LoadedRecord.headSize, count: Int(size))
+        let place = unsafe base + LoadedRecord.headSize
+        let start = unsafe keyField < Self.sharesKey ? place : place.loadUnaligned(as: UnsafeRawPointer.self)
+        return unsafe UnsafeRawBufferPointer(start: start, count: Int(keyField & ~Self.sharesKey))
+    }
+    /// The bytes that it takes in its pile.
+    var size: Int { Self.headSize + (keyField < Self.sharesKey ? Int(keyField) : Self.addressSize) }
+
+    @inline(__always) private var keyField: UInt32 {
+        unsafe base.loadUnaligned(fromByteOffset: 32, as: UInt32.self)
+    }
+}
+
+/// Finds the copy that the piles of one thread have of a key, unless another key has taken its place.
+@safe struct RecentKeys {
+    /// A shorter key is not worth looking for.
+    private static let sizeMin = 48
+
+    private var places: [(checksum: UInt32, record: LoadedRecord?)]
+
+    init(records: Int) {
+        let bits = Int.bitWidth - (records / 4).leadingZeroBitCount
+        places = Array(repeating: (0, nil), count: 1 << min(bits, Limits.recentKeyBitsMax))
+    }
+
+    /// Adds a record to the pile for its key, which has to be the same pile each time.
+    @inline(__always) mutating func add(
+        _ change: Change, _ key: UnsafeRawBufferPointer, to pile: inout GrowingPile
+    ) {
+        guard key.count >= Self.sizeMin else { return _ = unsafe pile.add(change, key, isShared: false) }
+        let checksum = unsafe crc32c(0, key)
+        let place = Int(checksum) & (places.count - 1)
+        if places[place].checksum == checksum, let copy = unsafe places[place].record?.key,
+            unsafe compareBytes(copy, key) == 0
+        {
+            _ = unsafe pile.add(change, copy, isShared: true)
+        } else {
+            places[place] = unsafe (checksum, pile.add(change, key, isShared: false))
+        }
     }
 }
 
@@ -40,7 +81,7 @@ import Glibc
             while offset < chunk.used {
                 let record = unsafe LoadedRecord(chunk.base + offset)
                 body(record)
-                offset += unsafe LoadedRecord.headSize + record.key.count
+                offset += record.size
             }
         }
     }
@@ -63,8 +104,11 @@ import Glibc
     private var room = 0
     private var count = 0
 
-    @inline(__always) mutating func add(_ change: Change, _ key: UnsafeRawBufferPointer) {
-        let size = LoadedRecord.headSize + key.count
+    /// A key that `isShared` lies in this pile already.
+    @inline(__always) fileprivate mutating func add(
+        _ change: Change, _ key: UnsafeRawBufferPointer, isShared: Bool
+    ) -> LoadedRecord {
+        let size = LoadedRecord.headSize + (isShared ? LoadedRecord.addressSize : key.count)
         if size > room { grow(by: size) }
         guard let place = unsafe next, let source = key.baseAddress else {
             fatalError(
@@ -72,13 +116,20 @@ import Glibc
         }
         // `size` bytes are free at `place`.
         unsafe place.storeBytes(of: change, as: Change.self)
-        unsafe place.storeBytes(of: UInt32(key.count), toByteOffset: 32, as: UInt32.self)
-        unsafe memcpy(place + LoadedRecord.headSize, source, key.count)
+        let keyField = UInt32(key.count) | (isShared ? LoadedRecord.sharesKey : 0)
+        unsafe place.storeBytes(of: keyField, toByteOffset: 32, as: UInt32.self)
+        if isShared {
+            unsafe place.storeBytes(
+                of: source, toByteOffset: LoadedRecord.headSize, as: UnsafeRawPointer.self)
+        } else {
+            unsafe memcpy(place + LoadedRecord.headSize, source, key.count)
+        }
         unsafe next = place + size
         // The processor cannot foresee writes to hundreds of piles in turns.
         unsafe platform_prefetch(place + size + 32)
         room -= size
         count += 1
+        return unsafe LoadedRecord(place)
     }
 
     private mutating func grow(by size: Int) {

@@ -49,7 +49,7 @@ final class RecordScan: Sendable {
 
     private func work() {
         var piles = Array(repeating: GrowingPile(), count: cuts.partCount)
-        var newest: Int64 = 1
+        var (recent, newest) = (RecentKeys(records: count), Int64(1))
         var fault: (Int, MVCCError)?
         do throws(BackendError) {
             let transaction = try read()
@@ -57,7 +57,7 @@ final class RecordScan: Sendable {
                 let span = nextSpan.wrappingAdd(1, ordering: .relaxed).oldValue
                 guard span < spans.count else { break }
                 do throws(MVCCError) {
-                    newest = max(newest, try scan(spans[span], transaction, into: &piles))
+                    newest = max(newest, try scan(spans[span], transaction, into: &piles, &recent))
                 } catch {
                     fault = (span, error)
                 }
@@ -75,7 +75,8 @@ final class RecordScan: Sendable {
 
     /// Returns the newest revision of the span.
     private func scan(
-        _ span: ClosedRange<Int64>, _ transaction: borrowing ReadTransaction, into piles: inout [GrowingPile]
+        _ span: ClosedRange<Int64>, _ transaction: borrowing ReadTransaction, into piles: inout [GrowingPile],
+        _ recent: inout RecentKeys
     ) throws(MVCCError) -> Int64 {
         var last: Revision? = nil
         var (count, blanks, isDamaged) = (0, [Int64](), false)
@@ -106,7 +107,7 @@ final class RecordScan: Sendable {
                 }
                 last = key.revision
                 let change = unsafe Change(head, at: key, size: size)
-                unsafe piles[cuts.part(of: head.key)].add(change, head.key)
+                unsafe recent.add(change, head.key, to: &piles[cuts.part(of: head.key)])
                 count += 1
                 unsafe found = try unsafe cursor.next()
             }

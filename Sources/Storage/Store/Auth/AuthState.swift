@@ -120,8 +120,8 @@ struct AuthState: Sendable {
         guard var user = users[name] else { throw .userNotFound }
         guard role == Self.root || roles[role] != nil else { throw .roleNotFound }
         if user.roles.contains(role) { return [] }
-        user.roles.append(role)
-        user.roles.sort { $0.lexicographicallyPrecedes($1) }
+        let place = user.roles.firstIndex { role.lexicographicallyPrecedes($0) }
+        user.roles.insert(role, at: place ?? user.roles.count)
         return commit([store(user)])
     }
 
@@ -148,8 +148,8 @@ struct AuthState: Sendable {
         if isEnabled, name == Self.root { throw .invalidAuthManagement }
         guard roles.removeValue(forKey: name) != nil else { throw .roleNotFound }
         var changes = [BucketChange(.authRoles, key: name, value: nil)]
-        for holder in userNames where !staysWithUsers {
-            guard var user = users[holder], user.roles.contains(name) else { continue }
+        let holders = staysWithUsers ? [] : users.values.filter { $0.roles.contains(name) }
+        for var user in holders.sorted(by: { $0.name.lexicographicallyPrecedes($1.name) }) {
             user.roles.removeAll { $0 == name }
             changes.append(store(user))
         }

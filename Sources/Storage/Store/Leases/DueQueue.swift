@@ -13,12 +13,12 @@ struct DueQueue {
         static func < (a: Item, b: Item) -> Bool { (a.due, a.id) < (b.due, b.id) }
     }
 
-    private var heap = Heap<Item>()
+    private var heap: Heap<Item>
+
+    init(_ items: [Item] = []) { heap = Heap(items) }
 
     var count: Int { heap.count }
     var first: Item? { heap.min }
-
-    mutating func removeAll() { heap.removeAll { _ in true } }
 
     /// Removes the items that no longer count, once they are the majority. Those of long leases would
     /// otherwise stay for years. An id says too little, because a client may choose it again.

@@ -129,43 +129,30 @@ extension Lessor {
         state.withLock { state in
             let now = state.clock.time(at: now)
             (state.isPrimary, state.primarySince) = (true, now)
-            state.expiries.removeAll()
-            state.checkpoints.removeAll()
-            let due = state.leases.map { (id: $0.key, expiry: now + .seconds($0.value.effectiveTTL) + extra) }
-            for (id, _) in due {
-                state.leases[id]?.queuedExpiry = nil
-                state.leases[id]?.queuedCheckpoint = nil
+            var spread = ExpirySpread(
+                of: state.leases.lazy.map(\.value.effectiveTTL), count: state.leases.count)
+            let (start, pause) = (now + extra, state.checkpointPause(at: now, interval: checkpointInterval))
+            var (expiries, checkpoints) = ([DueQueue.Item](), [DueQueue.Item]())
+            expiries.reserveCapacity(state.leases.count)
+            state.leases.updateEach { id, lease in
+                let expiry = start + .seconds(spread.seconds(for: lease.effectiveTTL))
+                (lease.expiry, lease.queuedExpiry) = (expiry, expiry)
+                expiries.append(DueQueue.Item(due: expiry, id: id))
+                lease.queuedCheckpoint =
+                    lease.needsCheckpoint(after: pause, checkpointInterval) ? now + pause : nil
+                if let due = lease.queuedCheckpoint { checkpoints.append(DueQueue.Item(due: due, id: id)) }
             }
-            for (id, expiry) in due.count < Lessor.spreadThreshold ? due : Lessor.spread(due) {
-                state.setExpiry(id, to: expiry)
-                state.scheduleCheckpoint(id, at: now, interval: checkpointInterval)
-            }
+            (state.expiries, state.checkpoints) = (DueQueue(expiries), DueQueue(checkpoints))
         }
-    }
-
-    private static func spread(_ due: [(id: Int64, expiry: Duration)]) -> [(id: Int64, expiry: Duration)] {
-        var spread = due.sorted { ($0.expiry, $0.id) < ($1.expiry, $1.id) }
-        for position in spread.indices.dropFirst(spreadPerSecond) {
-            let earliest = spread[position - spreadPerSecond].expiry + .seconds(1)
-            spread[position].expiry = max(spread[position].expiry, earliest)
-        }
-        return spread
     }
 
     /// Makes this lessor no longer primary: leases do not expire here any more, and no checkpoints are made.
     package func demote() {
         state.withLock { state in
-            if state.isPrimary {
-                state.hurriesCheckpoints = state.lastLook - state.primarySince < checkpointInterval
-            }
-            state.isPrimary = false
-            state.expiries.removeAll()
-            state.checkpoints.removeAll()
-            for id in state.leases.map(\.key) {
-                state.leases[id]?.expiry = nil
-                state.leases[id]?.queuedExpiry = nil
-                state.leases[id]?.queuedCheckpoint = nil
-            }
+            guard exchange(&state.isPrimary, with: false) else { return }
+            state.hurriesCheckpoints = state.lastLook - state.primarySince < checkpointInterval
+            (state.expiries, state.checkpoints) = (DueQueue(), DueQueue())
+            state.leases.updateEach { ($1.expiry, $1.queuedExpiry, $1.queuedCheckpoint) = (nil, nil, nil) }
         }
     }
 

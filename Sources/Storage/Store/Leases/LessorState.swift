@@ -19,6 +19,10 @@ struct LeaseState {
     /// What a renewal gives.
     var fullTTL: Int64 { max(ttl, shortest) }
 
+    func needsCheckpoint(after pause: Duration, _ interval: Duration) -> Bool {
+        .seconds(fullTTL) > interval && .seconds(effectiveTTL) > pause
+    }
+
     /// Returns true if the lease needs a new entry in the expiry queue. A later expiry is noticed when the
     /// queued entry falls due.
     mutating func setExpiry(_ time: Duration) -> Bool {
@@ -84,11 +88,14 @@ struct LessorState {
         checkpoints.insert(id, due: now)
     }
 
+    /// The time until the next checkpoint of a lease.
+    func checkpointPause(at now: Duration, interval: Duration) -> Duration {
+        hurriesCheckpoints ? min(interval, max(now - primarySince, Self.hurriedIntervalMin)) : interval
+    }
+
     mutating func scheduleCheckpoint(_ id: Int64, at now: Duration, interval: Duration) {
-        let hurried = min(interval, max(now - primarySince, Self.hurriedIntervalMin))
-        let pause = hurriesCheckpoints ? hurried : interval
-        guard let lease = leases[id], .seconds(lease.fullTTL) > interval, .seconds(lease.effectiveTTL) > pause
-        else { return }
+        let pause = checkpointPause(at: now, interval: interval)
+        guard leases[id]?.needsCheckpoint(after: pause, interval) == true else { return }
         let due = now + pause
         leases[id]?.queuedCheckpoint = due
         checkpoints.insert(id, due: due)

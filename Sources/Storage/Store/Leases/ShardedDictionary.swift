@@ -21,6 +21,17 @@ struct ShardedDictionary<Key: Hashable, Value>: Sequence {
 
     mutating func removeValue(forKey key: Key) -> Value? { self[key].take() }
 
+    /// Changes each value where it lies, which needs no hash.
+    mutating func updateEach(_ change: (Key, inout Value) -> Void) {
+        for place in shards.indices {
+            var index = shards[place].startIndex
+            while index != shards[place].endIndex {
+                change(shards[place].keys[index], &shards[place].values[index])
+                shards[place].formIndex(after: &index)
+            }
+        }
+    }
+
     func makeIterator() -> FlattenSequence<[[Key: Value]]>.Iterator { shards.joined().makeIterator() }
 }
 

@@ -46,26 +46,37 @@ struct PairPortion {
                 - matches.fieldBytes(of: positions.upperBound..<matches.count)
         }
         var size = 0
-        for position in positions { size += fieldSize(keyOnlySize(at: position, try lease(at: position))) }
+        for position in positions {
+            let match = selection.matches[position]
+            size += fieldSize(keyOnlySize(of: match, key: selection.keySize(position), try lease(of: match)))
+        }
         return size
     }
 
     func append(to bytes: inout [UInt8]) throws(MVCCError) {
         for position in positions {
             let match = selection.matches[position]
-            bytes.append(tag)
             guard isKeysOnly else {
+                bytes.append(tag)
                 bytes.appendVarint(UInt64(match.size))
                 try selection.appendRecord(position, to: &bytes)
                 continue
             }
-            let lease = try lease(at: position)
-            bytes.appendVarint(UInt64(keyOnlySize(at: position, lease)))
-            selection.withKey(position) { bytes.appendField(KeyValue.Field.key, always: $0) }
-            bytes.appendField(KeyValue.Field.createRevision, match.createRevision)
-            bytes.appendField(KeyValue.Field.modRevision, match.modRevision)
-            bytes.appendField(KeyValue.Field.version, match.version)
-            bytes.appendField(KeyValue.Field.lease, lease)
+            let (key, lease) = (selection.keySize(position), try lease(of: match))
+            let size = keyOnlySize(of: match, key: key, lease)
+            bytes.append(addingCapacity: fieldSize(size) - numbersSize(of: match, lease) - key) {
+                $0.append(tag)
+                $0.appendVarint(UInt64(size))
+                $0.append(UInt8(KeyValue.Field.key << 3 | 2))
+                $0.appendVarint(UInt64(key))
+            }
+            selection.appendKey(position, to: &bytes)
+            bytes.append(addingCapacity: numbersSize(of: match, lease)) {
+                $0.appendField(KeyValue.Field.createRevision, UInt64(bitPattern: match.createRevision))
+                $0.appendField(KeyValue.Field.modRevision, UInt64(bitPattern: match.modRevision))
+                $0.appendField(KeyValue.Field.version, UInt64(bitPattern: match.version))
+                $0.appendField(KeyValue.Field.lease, UInt64(bitPattern: lease))
+            }
         }
     }
 
@@ -112,16 +123,17 @@ struct PairPortion {
 
     private func fieldSize(_ size: Int) -> Int { 1 + varintSize(UInt64(size)) + size }
 
-    private func keyOnlySize(at position: Int, _ lease: Int64) -> Int {
+    private func keyOnlySize(of match: Match, key: Int, _ lease: Int64) -> Int {
+        fieldSize(key) + numbersSize(of: match, lease)
+    }
+
+    @inline(__always) private func numbersSize(of match: Match, _ lease: Int64) -> Int {
         func size(_ number: Int64) -> Int { number == 0 ? 0 : 1 + varintSize(UInt64(bitPattern: number)) }
-        let match = selection.matches[position]
-        return fieldSize(selection.withKey(position) { $0.byteCount }) + size(match.createRevision)
-            + size(match.modRevision) + size(match.version) + size(lease)
+        return size(match.createRevision) + size(match.modRevision) + size(match.version) + size(lease)
     }
 
     /// Only the record knows the lease.
-    private func lease(at position: Int) throws(MVCCError) -> Int64 {
-        guard selection.matches[position].hasLease else { return 0 }
-        return try selection.withRecord(position) { StoredPair($0)?.lease ?? 0 }
+    private func lease(of match: Match) throws(MVCCError) -> Int64 {
+        match.hasLease ? try unsafe StoredPair(RawSpan(_unsafeBytes: selection.find(match)))?.lease ?? 0 : 0
     }
 }

@@ -29,6 +29,7 @@ final class RangeSort {
     /// The pairs that the present walk has seen, and those that all walks have given.
     private var seenCount = 0
     private var givenCount = 0
+    private var portionCount = 0
     /// Only entries between these two are collected: the last one given, and the last of a full run.
     private var bounds: (low: Entry?, high: Entry?)
     /// Each is more than twice as long as the next, unless the last two are to be merged.
@@ -47,8 +48,8 @@ final class RangeSort {
     var isEmpty: Bool { runs.isEmpty }
     /// Whether the limit leaves out pairs.
     var isCut: Bool { seenCount > limit }
-    /// True if it has given nothing yet, and has more pairs than two portions.
-    var isLong: Bool { givenCount == 0 && seenCount > 2 * runMin }
+    /// True if it has given nothing yet, and has seen more than two portions.
+    var isLong: Bool { givenCount == 0 && (seenCount > 2 * runMin || portionCount > 2) }
     /// The bytes in memory that the room does not cover.
     var footprint: Int { min(heldCount, 3 * runMin) * weight * MemoryLayout<Entry>.stride }
 
@@ -84,7 +85,7 @@ final class RangeSort {
             high = keys.last
         }
         cut()
-        seenCount += portion.count
+        (seenCount, portionCount) = (seenCount + portion.count, portionCount + 1)
         var run = keys.map {
             Entry(match: selection.matches[$0.ordinal - first], ordinal: UInt32($0.ordinal))
         }
@@ -93,8 +94,7 @@ final class RangeSort {
             guard sorting.target == .value else { continue }
             let reference = reference ?? keys[place].valuePrefix(Self.referenceSizeMax)
             self.reference = reference
-            run[place].excerpt =
-                run[place].isTied ? run[place - 1].excerpt : keys[place].excerpt(beside: reference)
+            run[place].excerpt = keys[place].excerpt(beside: reference)
         }
         push(run)
     }
@@ -164,7 +164,9 @@ final class RangeSort {
     func removeFirst(_ step: inout ReadStep, wantsKeys: Bool) throws(MVCCError) -> Selection {
         invariant(runs.count == 1, "Sorted pairs were asked for before all runs were merged.")
         let entries = Self.portion(of: runs[0], step.limits)
-        let selection = try step.select(entries.map(\.match), wantsKeys: wantsKeys)
+        let keys = wantsKeys ? entries.compactMap { $0.excerpt?.key } : []
+        let selection = try step.select(
+            entries.map(\.match), wantsKeys: wantsKeys, known: keys.count == entries.count ? keys : nil)
         let count = selection.matches.count
         givenCount += count
         bounds.low = entries.prefix(count).last

@@ -86,10 +86,12 @@ struct ReadStep {
     }
 
     /// Selects matches that were found before, or the first of them if their keys are wanted and long.
-    mutating func select(_ matches: [Match], wantsKeys: Bool) throws(MVCCError) -> Selection {
+    mutating func select(_ matches: [Match], wantsKeys: Bool, known: [ArraySlice<UInt8>]? = nil)
+        throws(MVCCError) -> Selection
+    {
         var options = limits.bounding(SelectionOptions())
         (options.wantsKeys, options.wantsVersions) = (wantsKeys, wantsKeys)
-        let selection = try pin.select(matches, options: options, through: context.reader)
+        let selection = try pin.select(matches, known: known, options: options, through: context.reader)
         work += limits.work(of: selection)
         return selection
     }

@@ -9,6 +9,7 @@ struct Sorting: Equatable {
     @safe struct Key {
         fileprivate var number: Int64 = 0
         fileprivate var value = unsafe UnsafeRawBufferPointer(start: nil, count: 0)
+        fileprivate var key = unsafe UnsafeRawBufferPointer(start: nil, count: 0)
         /// The place of the pair in the order of the keys.
         let ordinal: Int
 
@@ -18,12 +19,14 @@ struct Sorting: Equatable {
         func valuePrefix(_ count: Int) -> [UInt8] { unsafe Array(value.prefix(count)) }
 
         func excerpt(beside reference: [UInt8]) -> ValueExcerpt {
-            unsafe reference.withUnsafeBytes { unsafe ValueExcerpt(value, beside: $0) }
+            unsafe reference.withUnsafeBytes { unsafe ValueExcerpt(value, beside: $0, key: key) }
         }
     }
 
     var target: RangeQuery.SortTarget
     var isDescending: Bool
+    /// An answer of keys only need not read the records again if the excerpts have the keys.
+    private let keepsKeys: Bool
 
     /// Nil when the selection's own order, by key ascending, will do. A target without an order means
     /// ascending.
@@ -33,6 +36,7 @@ struct Sorting: Equatable {
         if target == .key && order != .descend || query.rangeEnd.isEmpty || query.countOnly { return nil }
         self.target = target
         isDescending = order == .descend
+        keepsKeys = query.keysOnly
     }
 
     func key(of match: Match, ordinal: Int, in selection: Selection) throws(MVCCError) -> Key {
@@ -44,8 +48,9 @@ struct Sorting: Equatable {
         case .mod: key.number = match.modRevision
         case .value:
             let record = try unsafe selection.hold(match)
-            let value = unsafe StoredPair(RawSpan(_unsafeBytes: record))?.value ?? 0..<0
-            unsafe key.value = UnsafeRawBufferPointer(rebasing: record[value])
+            guard let pair = unsafe StoredPair(RawSpan(_unsafeBytes: record)) else { break }
+            unsafe key.value = UnsafeRawBufferPointer(rebasing: record[pair.value])
+            if keepsKeys { unsafe key.key = UnsafeRawBufferPointer(rebasing: record[pair.key]) }
         }
         return key
     }

@@ -135,7 +135,7 @@ final class Relay: GRPCHandler, GRPCResponseHandler {
         calls.heard(header)
         let answer: [UInt8]
         do {
-            answer = try calls.namespace?.leaving(method.shapes.answer, bytes) ?? bytes.copied()
+            answer = try calls.namespace?.leaving(method.shapes.answer, bytes) ?? asked.keep(bytes)
         } catch {
             asked.cancel()
             return calls.finish(
