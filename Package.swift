@@ -134,6 +134,7 @@ subject(
         module("Time", []),
         module("GoFlags", ["Wire"]),
         module("Notation", ["GoFlags", "Wire"]),
+        module("YAML", ["CYAML", "Wire"]),
         module("Terminal", ["GoFlags", "Wire", "CPlatform", arguments]),
         module("Telemetry", ["FileOwner", "Wire", "CPlatform", "CZlib", "Notation", logging]),
         tests("InvariantsTests", ["Invariants"]),
@@ -251,8 +252,9 @@ subject(
         module(
             "Undo",
             [
-                "EtcdClient", "EtcdAPI", "Archive", "Transfer", "Journal", "Wire", "KubernetesObjects", heap,
-                protobuf,
+                "EtcdClient", "EtcdAPI", "Archive", "Transfer", "Journal", "Wire", "KubernetesObjects",
+                "YAML",
+                heap, protobuf,
             ]),
         module("Doctor", ["EtcdClient", "EtcdAPI", "Telemetry", "Wire", "Notation"]),
         .target(
@@ -284,7 +286,7 @@ subject(
     [
         module(
             "DaemonConfiguration",
-            ["GoFlags", "Net", "Store", "Raft", "Telemetry", "Wire", "CPlatform", "CYAML", "Notation"]),
+            ["GoFlags", "Net", "Store", "Raft", "Telemetry", "Wire", "CPlatform", "YAML", "Notation"]),
         module("Recovery", state + ["Net"]),
         module("RunningMember", state + ["Recovery", "Services", "Net", "Scheduling", "CPlatform"]),
         module("Supervision", state + ["RunningMember", "Recovery", "Services", "EtcdAPI", protobuf]),
@@ -295,7 +297,9 @@ subject(
                 "Profiling", "Tracing", "DaemonConfiguration", "CPlatform", "GoFlags", protobuf,
             ]),
         module("Simulation", member + ["Archive", "Scheduling", heap]),
-        tests("DaemonConfigurationTests", ["DaemonConfiguration", "GoFlags", "Net", "Telemetry", "Wire"]),
+        tests(
+            "DaemonConfigurationTests",
+            ["DaemonConfiguration", "GoFlags", "Net", "Telemetry", "Wire", "YAML"]),
         tests("MemberTests", member + ["Simulation"]),
         tests("ServerTests", member + ["Server", "Simulation", "DaemonConfiguration"]),
         tests("SimulationTests", ["Simulation", "Raft", "Journal", "Store"], exclude: ["mutations.toml"]),

@@ -22,6 +22,14 @@ def test_the_page_on_monitoring_has_every_alert_and_no_other():
     assert re.findall(r"^\| `(\w+)` \|", page, re.M) == re.findall(r"- alert: (\w+)", RULES)
 
 
+def test_each_alert_has_a_runbook_in_the_manual():
+    runbooks = re.findall(r"runbook_url:\s+file:///usr/share/doc/swift-etcd/([^#\s]+)#?(\S*)", RULES)
+    assert len(runbooks) == RULES.count("- alert:")
+    for page, anchor in runbooks:
+        headings = re.findall(r"^#+ (.*)", (REPOSITORY / page).read_text(), re.M)
+        assert anchor in ["", *(re.sub(r"[^\w -]", "", each).lower().replace(" ", "-") for each in headings)]
+
+
 def durations(name, bound):
     """A histogram whose observations all lie just below the bound."""
     counts = {0.9 * bound: "0x30", bound: "0+60x30", "+Inf": "0+60x30"}
@@ -33,7 +41,7 @@ HEALTHY = {
     "up": "1x30", 'up,instance="b"': "1x30", 'up,instance="c"': "1x30", "etcd_server_has_leader": "1x30",
     "etcd_server_quota_backend_bytes": "100x30", "etcd_mvcc_db_total_size_in_use_in_bytes": "79x30",
     "process_max_fds": "100x30", "process_open_fds": "79x30", "etcd_server_certificate_expiry_days": "31x30",
-    "etcd_archive_copied_timestamp_seconds": "2+60x30"}
+    "etcd_archive_copied_timestamp_seconds": "2+60x30", "process_start_time_seconds": "1x30"}
 TROUBLES = [
     ("", {}),
     ("", {"etcd_archive_copied_timestamp_seconds": "0x30"}),
@@ -42,7 +50,13 @@ TROUBLES = [
     ("MemberDown", {"up": "0x30"}),
     ("MemberDown NoMajority", {"up": "0x30", 'up,instance="b"': "0x30"}),
     ("NoLeader", {"etcd_server_has_leader": "0x30"}),
+    ("CutOff", {"etcd_server_has_leader": "0x30", 'etcd_server_has_leader,instance="b"': "1x30",
+                'etcd_server_sends_clients_on,reason="cut_off"': "1x30"}),
     ("LeaderChanges", {"etcd_server_leader_changes_seen_total": "0+1x30"}),
+    # A rolling restart in which each member leads when its turn comes.
+    ("", {"etcd_server_leader_changes_seen_total": "9x17 1 2 3 4 5x9", "process_start_time_seconds": "1x17 2x13",
+          'process_start_time_seconds,instance="b"': "1x19 2x11"}),
+    ("Restarts", {"process_start_time_seconds": "1+1x30"}),
     ("Alarm", {"etcd_debugging_server_alarms": "1x30"}),
     ("MembersDiffer", {"etcd_server_member_to_replace": "1x30"}),
     ("TwoClusters", {'etcd_server_foreign_peers,peers="a"': "1x30"}),

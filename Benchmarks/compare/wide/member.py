@@ -47,11 +47,11 @@ def life(site: Site) -> None:
 
 def membership(site: Site) -> None:
     """Nobody listens at the learner's address, which is a reserved port."""
-    spare = f"http://127.0.0.1:{free_ports(1)[0]}"
     lower = f"3.{minor_of(site.server.binary) - 1}"
     site.calls("Downgrade", "Downgrade", [{"action": "VALIDATE", "version": lower}] * 20, answer=nothing)
     with site.step("MemberAdd, MemberUpdate and MemberRemove", is_watched=False):
         for _ in site.inputs.repetitions(5):
+            spare = f"http://127.0.0.1:{free_ports(1)[0]}"
             added = site.caller.ask("MemberAdd", peerURLs=[spare], isLearner=True).member.ID
             site.caller.ask("MemberUpdate", ID=added, peerURLs=[spare])
             site.caller.ask("MemberRemove", ID=added)

@@ -55,12 +55,15 @@ def files(site: Site) -> None:
     site.command("etcdutl snapshot restore", etcdutl, "snapshot", "restore", backup,
                  f"--data-dir={site.server.data / 'restored'}", floor="a restore", answer=nothing)
     site.command("etcdutl hashkv", etcdutl, "hashkv", backup)
+    site.command("etcdutl defrag", etcdutl, "defrag", f"--data-dir={data}", answer=nothing)
+    # Debian does not package etcd's dump tools. One that was built by hand has them beside it.
+    if not pathlib.Path(dump_db).exists():
+        return
     site.command("etcd-dump-db iterate-bucket", dump_db, "iterate-bucket", data, "key")
     site.command("etcd-dump-db iterate-bucket --decode", dump_db, "iterate-bucket", data, "key", "--decode",
                  answer=lines)
     site.command("etcd-dump-db hash", dump_db, "hash", data, answer=nothing)
     site.command("etcd-dump-logs", dump_logs, "--raw", data, answer=nothing)
-    site.command("etcdutl defrag", etcdutl, "defrag", f"--data-dir={data}", answer=nothing)
 
 
 @functools.cache

@@ -10,7 +10,7 @@ import tempfile
 from collections.abc import Callable, Iterator
 
 from framework.members.clusters import Cluster
-from framework.members.servers import Server, eventually, free_ports
+from framework.members.servers import REAL, Server, eventually, free_ports, minor_of
 from framework.security.certificates import LOCAL, SecureServer, make
 from rows import Sheet, at_most
 from run import Options, warm_flags
@@ -148,10 +148,13 @@ def findings(options: Options, plan: dict[str, list[Story]], seed: int) -> list[
 def survey(options: Options, sheet: Sheet) -> None:
     """The sheet gets the median, the best row, and each row of the large size that has not twice etcd's speed."""
     seed = datetime.datetime.now(datetime.UTC).toordinal()
+    # Debian 12's etcd has no etcdutl, and lacks calls that are timed here.
+    if minor_of(options.etcd) < 5:
+        options = dataclasses.replace(options, etcd=REAL)
     found = findings(options, PLAN, seed)
     print("  lead |  processor, ms |       wall, ms |    memory, MiB |  bystander, ms | size; ours, then etcd's")
     print(*(each.line() for each in found), sep="\n")
-    command = f"{len(found)} rows, from the seed {seed}"
+    command = f"{len(found)} rows beside etcd 3.{minor_of(options.etcd)}, from the seed {seed}"
     by_lead = sorted(found, key=lambda each: each.lead)
     shown = {"the worst row": by_lead[0], "the best row": by_lead[-1],
              "the median row": by_lead[statistics.median_low(range(len(by_lead)))]}

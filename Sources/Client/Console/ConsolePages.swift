@@ -58,7 +58,7 @@ package final class ConsolePages {
     /// Judges the call that the gateway makes of a path, which has many spellings. Renewing a lease keeps its
     /// keys, so it counts as a change.
     static func mayChange(at path: String) -> Bool {
-        guard let method = Gateway.method(at: path) else { return Job(rawValue: path) == .undo }
+        guard let method = Gateway.method(at: path) else { return Job(rawValue: path)?.writes == true }
         return method.isAudited && method != .authenticate || method == .leaseKeepAlive
     }
 

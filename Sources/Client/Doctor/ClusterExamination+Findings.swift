@@ -8,16 +8,30 @@ extension ClusterExamination {
 
     var findings: [Finding] {
         // Any other command might reach the wrong cluster, or remove a member that holds writes.
-        if let split = split() { return [split] + waits() }
-        let own = members.flatMap { $0.findings(leader: leader, etcdctl) }
+        if let split = split() { return [split] }
+        if let foreign = foreignPeers() { return [foreign] + (isServing ? [] : availability().prefix(1)) }
+        let own = Self.joined(members.flatMap { $0.findings(leader: leader, etcdctl) })
         // Versions differ during a move, whose finding says more.
         let move = mixture()
         // Hashes that differ say less than an alarm, or than what the members have found.
         let parted = corrupt() + diverged()
         let data = (parted.isEmpty ? differing() : parted) + space()
-        let machines = clocks() + unreachablePeerURLs()
-        let all = waits() + availability() + data + own + (move.isEmpty ? versions() : move) + machines
+        let machines = settings() + slowDisks() + clocks() + unreachablePeerURLs()
+        let all =
+            waits() + availability() + data + clients() + own + (move.isEmpty ? versions() : move) + machines
         return all.filter { $0.severity == .problem } + all.filter { $0.severity == .warning }
+    }
+
+    /// Members that are set up alike get the same warning, which has one cause.
+    private static func joined(_ findings: [Finding]) -> [Finding] {
+        findings.compactMap { finding in
+            let alike = findings.filter { $0.severity == .warning && $0.text == finding.text }
+            guard alike.count > 1 else { return finding }
+            guard alike[0].member == finding.member else { return nil }
+            let others = alike.dropFirst().compactMap(\.member).joined(separator: ", ")
+            return .warning(
+                finding.member, "\(finding.text). The same holds for \(others)", next: finding.next)
+        }
     }
 
     /// The page `/health` tells of an alarm without a login and without a majority.
@@ -65,6 +79,46 @@ extension ClusterExamination {
             .warning(
                 nil, "runs different versions: \(list)",
                 next: "etcd --version  # on each machine; end the upgrade that was begun")
+        ]
+    }
+
+    /// A client gets other results, depending on the member that it asks or that leads.
+    private func settings() -> [Finding] {
+        let known = answering.map { member in
+            var settings = member.metrics.settings
+            settings["quota-backend-bytes"] = member.quota.map { "\(whole($0))" }
+            return (name: member.name, settings: settings)
+        }
+        let differences: [String] = Set(known.flatMap(\.settings.keys)).sorted().compactMap { flag in
+            let groups = Dictionary(grouping: known.filter { $0.settings[flag] != nil }) {
+                $0.settings[flag] ?? ""
+            }
+            guard groups.count > 1 else { return nil }
+            let texts = groups.sorted { ($0.value.count, $0.key) < ($1.value.count, $1.key) }.map {
+                value, members in
+                "\(value) at \(members.map(\.name).joined(separator: ", "))"
+            }
+            return "--\(flag) is \(texts.joined(separator: " and "))"
+        }
+        if differences.isEmpty { return [] }
+        return [
+            .warning(
+                nil, "has members with different settings: \(differences.joined(separator: "; "))",
+                next: supervisor.log(of: "each member", matching: "starting an etcd server")
+                    + "; give all the same values, and restart one at a time")
+        ]
+    }
+
+    /// Members often share a kind of disk, and so its fault.
+    private func slowDisks() -> [Finding] {
+        let slow = members.filter { $0.diskDelay != nil && !$0.isHealing && !$0.isSilent }
+        guard let first = slow.first, let delay = first.diskDelay else { return [] }
+        let text =
+            slow.count == 1 ? "has a slow disk:" : "has a slow disk at \(names(slow)): at \(first.name),"
+        return [
+            .warning(
+                slow.count == 1 ? first.name : nil, "\(text) \(delay)",
+                next: "iostat -x 1 5  # on the machine of \(names(slow))")
         ]
     }
 

@@ -1,4 +1,5 @@
 import EtcdAPI
+import Wire
 
 /// Whether the cluster works, and what it can lose.
 extension ClusterExamination {
@@ -41,7 +42,7 @@ extension ClusterExamination {
             if reached > all / 2 { return nil }
             return .problem(
                 nil, "has no majority as seen from the member that answers: it reaches \(reached) of \(all)",
-                next: Supervisor.local.start("each of the others") + lastResort)
+                next: supervisor.start("each of the others") + lastResort)
         }
         guard available < needed else { return nil }
         let count = "\(available) of \(voters.count) members answer"
@@ -52,7 +53,7 @@ extension ClusterExamination {
         if voters.count - empty.count < needed {
             return .problem(
                 nil, "has no majority that has its data: \(count)\(causes)",
-                next: Supervisor.local.status(of: names(empty)) + "; put their disks back" + lastResort)
+                next: supervisor.status(of: names(empty)) + "; put their disks back" + lastResort)
         }
         // A member that is slow may be frozen for good, so waiting is advised only if no start would help.
         let absent = voters.filter { $0.status == nil }
@@ -67,7 +68,7 @@ extension ClusterExamination {
         }
         return .problem(
             nil, "has no majority: \(count), \(needed) must\(causes)",
-            next: Supervisor.local.start(names(startHelps ? down : absent)) + lastResort)
+            next: supervisor.start(names(startHelps ? down : absent)) + lastResort)
     }
 
     /// Enough members may be running, and yet the cluster does not serve.
@@ -77,7 +78,7 @@ extension ClusterExamination {
         let heard = members.filter { $0.hasLeader != nil }
         guard !heard.isEmpty, heard.allSatisfy({ $0.hasLeader == false }) else { return nil }
         // `--cluster` needs the list of members.
-        let look = roster == .members ? next : Supervisor.local.status(of: "each member")
+        let look = roster == .members ? next : supervisor.status(of: "each member")
         return .problem(nil, "knows of no leader at \(names(heard))", next: look)
     }
 
@@ -92,7 +93,7 @@ extension ClusterExamination {
         let lost = page.knownPeers.subtracting(pages.flatMap(\.connectedPeers))
         guard lost.count > silent.count else { return [] }
         let ids = "member " + lost.sorted().map { String($0, radix: 16) }.joined(separator: ", ")
-        return [.problem(nil, "has no connection to \(ids)", next: Supervisor.local.status(of: ids))]
+        return [.problem(nil, "has no connection to \(ids)", next: supervisor.status(of: ids))]
     }
 
     /// Adds to the findings about missing members whether the next failure would stop the cluster.
@@ -111,7 +112,14 @@ extension ClusterExamination {
 
     /// What keeps a running member from serving while the cluster works.
     private func ailment(of member: Examination) -> Finding? {
-        let log = Supervisor.local.log(of: member.name)
+        let log = member.supervisor.log(of: member.name)
+        if member.isCutOff, let other = leader ?? members.first(where: { $0.member.id != member.member.id }) {
+            let url = (other.member.peerUrls.first ?? "PEER_URL") + "/version"
+            return .problem(
+                member.name, "is cut off from the other members, so it knows of no leader",
+                next: "curl --max-time 5 \(url.shellWord)  # on the machine of \(member.name); open the peer "
+                    + "port in both directions, in its firewall and in the network")
+        }
         if member.hasLeader == false { return .problem(member.name, "knows of no leader", next: log) }
         // Every member is unhealthy during an alarm, and a proxy while authentication is on.
         guard case .unwell(let reason) = member.health, !member.isHealing, roster != .proxies,

@@ -1,4 +1,5 @@
 import EtcdAPI
+import Telemetry
 
 extension Examination {
     enum Program { case etcd, earlierRelease, thisRelease }
@@ -44,17 +45,24 @@ extension ClusterExamination {
             return [
                 .warning(
                     nil, "runs an earlier release of swift-etcd on \(names(earlier)): \(order(of: earlier))",
-                    next: Supervisor.local.upgrade(nextMember(of: earlier))
+                    next: supervisor.upgrade(nextMember(of: earlier))
                         + ", see docs/operating/upgrade.md")
             ]
         }
         guard let held = current.first(where: { $0.versionHeld == 1 }) else { return [] }
         let version = Self.short(held.status?.version ?? "")
-        return [
-            .warning(
-                nil, "is held at version \(version), so that its members can go back to etcd \(version)",
-                next: "\(etcdctl("raise-version"))  # when you want to stay: it closes the way back")
-        ]
+        // The version of this server is 3.7, so raising it to that only ends the hold.
+        let (text, effect) =
+            version == Self.short(Version.etcd)
+            ? (
+                "is held at version \(version), and still allows for members of etcd",
+                "the way back to etcd \(version) stays open"
+            )
+            : (
+                "is held at version \(version), so that its members can go back to etcd \(version)",
+                "it closes the way back"
+            )
+        return [.warning(nil, text, next: "\(etcdctl("raise-version"))  # when you want to stay: \(effect)")]
     }
 
     private func downgrade(to target: String, etcd: [Examination]) -> Finding {

@@ -18,7 +18,7 @@ extension ClusterExamination {
     private var fullest: Examination? { answering.max { $0.quotaShare ?? 0 < $1.quotaShare ?? 0 } }
 
     /// Asks a member that is short of space what its present keys take. etcd does not tell that, and this
-    /// server tells only root.
+    /// server counts only the keys that the user may read.
     mutating func weighKeys(_ configuration: Configuration) async {
         guard let fullest, !crowded.isEmpty, fullest.program != .etcd else { return }
         var request = PrefixesRequest()
@@ -51,29 +51,40 @@ extension ClusterExamination {
         let liveSize = prefixes.first.map { Double($0.bytes) + Double($0.keys) * Self.recordOverhead }
         let liveShare = (liveSize ?? 0) / (fullest.quota ?? .infinity)
         guard liveShare >= Self.liveShareMax || whole(compacted) >= status.header.revision else {
-            return ("", compaction)
+            return (
+                history(of: fullest),
+                compaction + (fullest.neverCompacts ? "; then set --auto-compaction-retention" : "")
+            )
         }
         let look = etcdctl(prefixes.isEmpty ? "get '' --prefix --keys-only --limit=100" : "top --once")
         return (
             ". Its present keys fill the quota of \(quotaText(of: fullest)), not old revisions"
-                + largestPrefixes,
+                + largest(\.bytes) { " in \(counted(Int($0.keys), "key"))" },
             "\(look)  # raise --quota-backend-bytes on every member, or delete keys; then run doctor again"
         )
     }
 
-    /// Leaves out a prefix of which a longer one takes most.
-    private var largestPrefixes: String {
-        let rows = prefixes.dropFirst()
+    /// Says whose history takes the space, since the compaction deletes that evidence.
+    private func history(of member: Examination) -> String {
+        let owners = largest(\.historyBytes) { _ in "" }
+        return (owners.isEmpty ? "" : ". Old revisions take the space\(owners)")
+            + (member.neverCompacts ? ". Automatic compaction is off" : "")
+    }
+
+    /// Leaves out a prefix of which a longer one takes most, and those with less than a twentieth of all.
+    private func largest(_ size: (PrefixRow) -> Int64, detail: (PrefixRow) -> String) -> String {
+        guard let all = prefixes.first, size(all) > 0 else { return "" }
+        let rows = prefixes.dropFirst().filter { size($0) > size(all) / 20 }.sorted { size($0) > size($1) }
         let named = rows.filter { row in
             !rows.contains {
-                $0.prefix != row.prefix && $0.prefix.starts(with: row.prefix) && $0.bytes > row.bytes / 2
+                $0.prefix != row.prefix && $0.prefix.starts(with: row.prefix) && size($0) > size(row) / 2
             }
         }
-        let texts = (named.isEmpty ? Array(prefixes.prefix(1)) : named).prefix(Self.namedPrefixesMax).map {
-            "\(sizeText(UInt64(clamping: $0.bytes))) in \(counted(Int($0.keys), "key"))"
+        let texts = (named.isEmpty ? [all] : named).prefix(Self.namedPrefixesMax).map {
+            sizeText(UInt64(clamping: size($0))) + detail($0)
                 + ($0.prefix.isEmpty ? "" : " below \(goQuoted($0.prefix))")
         }
-        return texts.isEmpty ? "" : ": " + texts.joined(separator: ", ")
+        return ": " + texts.joined(separator: ", ")
     }
 
     private func noSpace() -> Finding {

@@ -21,7 +21,7 @@ extension ClusterExamination {
             nil,
             "has no leader, and members that have lost data wait for one. Of those that were heard, "
                 + "\(furthest) is furthest: \(list.joined(separator: "; "))\(down)",
-            next: Supervisor.local.start("each member that is down")
+            next: supervisor.start("each member that is down")
                 + ", with all disks mounted. If that does not help, "
                 + "stop all and start \(furthest) once with --force-new-cluster, which drops the other "
                 + "members and the writes that only they have: docs/operating/members.md")

@@ -13,6 +13,6 @@ extension ClusterExamination {
         let progress = share.flatMap { Int(exactly: ($0 * 100).rounded()) }.map { ": \($0) % of it are sent" }
         return .problem(
             receiver.name, "is getting a snapshot from \(sender.name)\(progress ?? "")",
-            next: Supervisor.local.log(of: sender.name, matching: "snapshot"))
+            next: sender.supervisor.log(of: sender.name, matching: "snapshot"))
     }
 }

@@ -1,22 +1,27 @@
 import EtcdAPI
 
 extension ClusterExamination {
-    /// What the members themselves have found out about their peers, which this client may not reach.
+    /// The finding that members have met another cluster at the URLs of their peers, which this client may
+    /// not reach.
+    func foreignPeers() -> Finding? {
+        let reports = members.compactMap { member in
+            member.metrics.values("etcd_server_foreign_peers", by: "peers").first.map { (member, $0.label) }
+        }
+        guard let (first, peers) = reports.first else { return nil }
+        return .problem(
+            reports.count == 1 ? first.name : nil,
+            "has peers that serve another cluster, which may take writes too: \(peers)",
+            next: etcdctl("endpoint status -w json", at: "URLS")
+                + "  # with all client URLs: docs/operating/troubleshooting.md#two-clusters")
+    }
+
     func waits() -> [Finding] {
         members.flatMap { member in
-            let foreign = member.metrics.values("etcd_server_foreign_peers", by: "peers").map {
-                Finding.problem(
-                    member.name,
-                    "has peers that serve another cluster, which may take writes too: \($0.label)",
-                    next: etcdctl("endpoint status -w json", at: "URLS")
-                        + "  # with all client URLs: docs/operating/troubleshooting.md#two-clusters")
-            }
-            let changes = member.metrics.values("etcd_server_member_change_waiting", by: "for").map {
-                Finding.warning(
+            member.metrics.values("etcd_server_member_change_waiting", by: "for").map {
+                .warning(
                     member.name, "cannot change the members yet, and waits for \($0.label)",
                     next: etcdctl("member list") + "  # see docs/operating/automatic.md")
             }
-            return foreign + changes
         }
     }
 
@@ -28,25 +33,13 @@ extension ClusterExamination {
         if let awaited = awaited(by: member) {
             return .problem(
                 member.name, "runs without its data, and waits for \(awaited)",
-                next: Supervisor.local.status(of: member.name) + "; see docs/operating/automatic.md")
-        }
-        if servesAnotherCluster(member) {
-            return .problem(
-                member.name, "runs as a member of another cluster",
-                next: Supervisor.local.status(of: member.name)
-                    + "; see docs/operating/troubleshooting.md#two-clusters")
+                next: supervisor.status(of: member.name) + "; see docs/operating/automatic.md")
         }
         guard let reason = reason("etcd_server_silent_peers", of: member) else { return finding }
         let urls = member.member.peerUrls.joined(separator: ",")
         return .problem(
             member.name, "\(finding.text). The others do not reach it at \(urls): \(reason)",
             next: finding.next)
-    }
-
-    private func servesAnotherCluster(_ member: Examination) -> Bool {
-        let words = pages.flatMap { $0.values("etcd_server_foreign_peers", by: "peers") }
-            .flatMap { $0.label.split(whereSeparator: " ,;()".contains) }
-        return words.contains { member.member.peerUrls.contains(String($0)) }
     }
 
     private func reason(_ metric: String, of member: Examination) -> String? {

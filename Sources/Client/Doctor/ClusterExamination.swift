@@ -15,6 +15,8 @@ struct ClusterExamination: Sendable {
 
     let etcdctl: SuggestedCommand
     var roster = Roster.members
+    /// What runs the members that do not tell it themselves.
+    var supervisor = ProcessSupervisor.systemd
     var members: [Examination] = []
     /// Empty if only one endpoint was given.
     var views: [EndpointView] = []
@@ -52,6 +54,7 @@ struct ClusterExamination: Sendable {
         if let newest = cluster.views.newestMembers, Set(newest) != Set(list) {
             await cluster.examine(listed: newest, configuration)
         }
+        cluster.findSupervisors(configuration)
         await cluster.askMajority(configuration)
         cluster.excuseWorkingMembers()
         await cluster.weighKeys(configuration)
@@ -69,6 +72,16 @@ struct ClusterExamination: Sendable {
             let listed = list.map { Examination(member: $0, endpoint: $0.clientUrls.first ?? "") }
             members = await examine(listed, configuration)
             await tryOtherAddresses(configuration)
+        }
+    }
+
+    /// The surroundings of this program say something only about members on the same machine.
+    private mutating func findSupervisors(_ configuration: Configuration) {
+        let hosts = configuration.endpoints.compactMap { try? Endpoint($0).host }
+        let areLocal = hosts.allSatisfy { $0 == "localhost" || $0 == "::1" || $0.hasPrefix("127.") }
+        supervisor = pages.lazy.compactMap(\.supervisor).first ?? (areLocal ? .local : .systemd)
+        for place in members.indices {
+            members[place].supervisor = members[place].metrics.supervisor ?? supervisor
         }
     }
 

@@ -28,7 +28,7 @@ extension Examination {
         if hasStarted { return nil }
         return .problem(
             name, "was added to the cluster and has never started",
-            next: Supervisor.local.start(name) + "; or: "
+            next: supervisor.start(name) + "; or: "
                 + etcdctl("member remove \(String(member.id, radix: 16))"))
     }
 
@@ -40,7 +40,7 @@ extension Examination {
             name,
             "does not answer\(member.name == endpoint ? "" : " at \(endpoint)"): \(failure ?? "no answer")"
                 + hint,
-            next: Supervisor.local.status(of: name))
+            next: supervisor.status(of: name))
     }
 
     /// The weak points of a member that runs.
@@ -56,12 +56,12 @@ extension Examination {
                     next: etcdctl("member promote \(String(member.id, radix: 16))")))
         }
         findings += lostData(etcdctl) + memory(etcdctl)
-        return findings + volume() + disk() + overload(etcdctl) + files() + certificates() + elections()
+        return findings + volume() + overload(etcdctl) + files() + certificates() + elections()
             + peerPort() + carelessClients(etcdctl) + archive() + damage()
     }
 
-    private var journal: String { Supervisor.local.log(of: name) }
-    private var healingLog: String { Supervisor.local.log(of: name, matching: "damage|heal") }
+    private var journal: String { supervisor.log(of: name) }
+    private var healingLog: String { supervisor.log(of: name, matching: "damage|heal") }
 
     private func damage() -> [Finding] {
         var texts: [String] = []
@@ -93,7 +93,7 @@ extension Examination {
     private func volume() -> [Finding] {
         var findings: [Finding] = []
         if metrics.value("etcd_disk_snapshot_failing") == 1 {
-            let next = Supervisor.local.log(of: name, matching: "snapshot")
+            let next = supervisor.log(of: name, matching: "snapshot")
             findings.append(.problem(name, "cannot write a snapshot", next: next))
         }
         if let missing = metrics.value("etcd_disk_volume_missing_bytes"), missing > 0 {
@@ -105,7 +105,8 @@ extension Examination {
         return findings
     }
 
-    private func disk() -> [Finding] {
+    /// What takes too long on its disk, if anything does.
+    var diskDelay: String? {
         let kinds = [
             ("etcd_disk_wal_fsync_duration_seconds", Self.syncSecondsMax, "syncing its log"),
             ("etcd_disk_backend_commit_duration_seconds", Self.commitSecondsMax, "writing its database"),
@@ -115,12 +116,7 @@ extension Examination {
             let text = slow.isFinite ? "\(Int(slow * 1000)) ms" : "seconds"
             return "\(work) takes up to \(text); \(Int(limit * 1000)) ms are fine"
         }
-        guard let delay = delays.first else { return [] }
-        return [
-            .warning(
-                name, "has a slow disk: \(delay)",
-                next: "iostat -x 1 5  # on the machine of \(name)")
-        ]
+        return delays.first
     }
 
     /// The bytes of the database file that hold data. The two sizes of etcd count values as uncompressed.
@@ -158,7 +154,7 @@ extension Examination {
         return [
             .warning(
                 name, "has \(Int(open)) of at most \(Int(limit)) files and connections open",
-                next: Supervisor.local.raiseFileLimit(of: name))
+                next: supervisor.raiseFileLimit(of: name))
         ]
     }
 
@@ -182,7 +178,7 @@ extension Examination {
 
     private func archive() -> [Finding] {
         guard let lag = metrics.value("etcd_archive_lag_seconds") else { return [] }
-        let next = Supervisor.local.log(of: name, matching: "archive")
+        let next = supervisor.log(of: name, matching: "archive")
         var findings: [Finding] = []
         if metrics.value("etcd_archive_failing") == 1 {
             findings.append(.problem(name, "cannot write its archive", next: next))

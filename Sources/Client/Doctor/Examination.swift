@@ -21,19 +21,23 @@ struct Examination: Sendable {
     var failure: String?
     var health: Health?
     var metrics = Metrics("")
-    /// The busiest first. Empty for a member of etcd, and for a user who is not root.
-    var clients: [ClientRow] = []
-    /// Empty in the same cases.
-    var damagedKeys: [DamagedKeyRow] = []
+    /// Empty for a member of etcd. A user who is not root gets a part of it.
+    var usage = ClientsResponse()
+    var supervisor = ProcessSupervisor.systemd
     /// How far its clock is before ours, in seconds; the page says whole ones.
     var clock: Double?
 
     /// How people call it. Anybody may have chosen the name, so it is quoted where a shell would act on it.
     var name: String { member.name.isEmpty ? String(member.id, radix: 16) : member.name.oneLine.shellWord }
+    /// The busiest first.
+    var clients: [ClientRow] { usage.clients }
+    var damagedKeys: [DamagedKeyRow] { usage.damagedKeys }
     var isVoter: Bool { !member.isLearner }
     var isHealing: Bool { status == nil && metrics.isHealing }
     /// Such a member may serve its clients, but counts for no majority.
     var isDiskStalled: Bool { metrics.value("etcd_disk_wal_stalled") == 1 }
+    var isCutOff: Bool { metrics.value(#"etcd_server_sends_clients_on{reason="cut_off"}"#) == 1 }
+    var neverCompacts: Bool { metrics.settings["auto-compaction-retention"] == "off" }
     var hasStarted: Bool { status != nil || !endpoint.isEmpty && !member.name.isEmpty }
     /// Whether it gave no answer, and nothing but a fault of its own explains that.
     var isSilent: Bool { obstacle?.isSilence == true && !isHealing && hasStarted }
@@ -117,9 +121,9 @@ extension Examination {
                 return (obstacle, failure) = (.noRoute, "another member answers there")
             }
             status = answer
-            if let usage: ClientsResponse = try? await client.ask(.clients, ClientsRequest()) {
-                (clients, damagedKeys) = (usage.clients, usage.damagedKeys)
-            }
+            var request = ClientsRequest()
+            (request.withConnections, request.withLeases) = (true, true)
+            usage = (try? await client.ask(.clients, request)) ?? usage
         } catch {
             (obstacle, failure) = (Obstacle(error), error.cause)
             if obstacle == .unreachable, !error.cause.hasPrefix("dial ") {

@@ -47,15 +47,34 @@ extension Metrics {
     /// The other members of its cluster. Older releases of etcd do not tell them.
     var knownPeers: Set<UInt64> { ids("etcd_network_known_peers", by: "Remote").filter { $0 != memberID } }
 
+    var supervisor: ProcessSupervisor? {
+        values("etcd_server_supervisor", by: "name").first.flatMap { ProcessSupervisor(rawValue: $0.label) }
+    }
+
+    /// The values of the flags that all members should have alike.
+    var settings: [String: String] {
+        var own = self
+        own.samples = samples.filter { $0.key.hasPrefix("etcd_server_setting{") }
+        let flags = own.values("etcd_server_setting", by: "flag").map { flag, _ in
+            (flag, own.having("flag", flag).values("etcd_server_setting", by: "value").first?.label ?? "")
+        }
+        return Dictionary(flags) { first, _ in first }
+    }
+
     var unreachablePeerURLs: [String] {
         values("etcd_network_peer_url_unreachable", by: "URL").filter { $0.value == 1 }.map(\.label)
     }
 
     /// The label `reason` that a metric has for one member.
     func reason(_ name: String, of member: UInt64) -> String? {
+        having("member", String(member, radix: 16)).values(name, by: "reason").first?.label
+    }
+
+    private func having(_ label: String, _ value: String) -> Metrics {
         var own = self
-        own.samples = samples.filter { $0.key.contains("member=\"\(String(member, radix: 16))\"") }
-        return own.values(name, by: "reason").first?.label
+        let pair = "\(label)=\"\(value)\""
+        own.samples = samples.filter { $0.key.contains(pair) }
+        return own
     }
 
     private func ids(_ name: String, by label: String) -> Set<UInt64> {

@@ -82,7 +82,7 @@ enum Obstacle: CaseIterable, Sendable {
     /// The command that gets past it.
     func remedy(at endpoint: String, _ etcdctl: SuggestedCommand) -> String {
         let authority = (try? Endpoint(endpoint))?.authority ?? endpoint
-        let local = Supervisor.local
+        let local = ProcessSupervisor.local
         return switch self {
         case .slow: etcdctl("doctor --command-timeout=60s")
         case .unreachable, .noRoute:

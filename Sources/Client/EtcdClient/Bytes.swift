@@ -11,6 +11,15 @@ public struct Bytes: Hashable, Sendable, RandomAccessCollection {
     /// The UTF-8 of a text.
     public init(_ text: some StringProtocol) { array = Array(text.utf8) }
 
+    static let empty = Bytes([UInt8]())
+
+    /// An array would be hashed byte by byte.
+    public func hash(into hasher: inout Hasher) {
+        hasher.combine(array.count)
+        // The buffer does not leave the closure.
+        unsafe array.withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
+    }
+
     /// The bytes as a text; what is no UTF-8 becomes U+FFFD.
     public var text: String { String(decoding: array, as: UTF8.self) }
 

@@ -1,21 +1,17 @@
 import EtcdAPI
 import EtcdClient
 import FoundationEssentials
+import Glibc
 
 /// A key with its value, revisions and lease.
 package typealias Pair = EtcdAPI.KeyValue
-
-/// Gives the pairs of one revision in the order of their keys.
-protocol PairCursor: AnyObject {
-    func next() async throws -> Pair?
-}
 
 /// A range of keys in a running cluster.
 package struct LiveKeys: Sendable {
     /// The client refuses a larger page, and asks for fewer keys.
     private static let answerSizeMax = 64 << 20
 
-    package let range: KeyRange
+    package internal(set) var range: KeyRange
     let client: Client
     let timeout: Duration?
 
@@ -30,10 +26,13 @@ package struct LiveKeys: Sendable {
     }
 
     /// Returns the present revision and the id of the cluster. Throws if the user may not read the range.
-    package func header() async throws(EtcdError) -> ResponseHeader {
+    package func header() async throws(EtcdError) -> ResponseHeader { try await count().header }
+
+    /// Returns the header of a response, and the number of keys at present.
+    package func count() async throws(EtcdError) -> RangeResponse {
         var request = request(at: 0)
         request.countOnly = true
-        return (try await client.ask(.range, request) as RangeResponse).header
+        return try await client.ask(.range, request)
     }
 
     func request(at revision: Int64) -> RangeRequest {
@@ -109,5 +108,13 @@ extension Pair {
     /// About the bytes that it takes in memory.
     package var size: Int { key.count + value.count + 128 }
 
-    func precedes(_ other: Pair) -> Bool { key != other.key && key.lexicographicallyPrecedes(other.key) }
+    func precedes(_ other: Pair) -> Bool {
+        let order = unsafe key.withUnsafeBytes { own in
+            unsafe other.key.withUnsafeBytes { theirs in
+                guard let own = own.baseAddress, let theirs = theirs.baseAddress else { return Int32(0) }
+                return unsafe memcmp(own, theirs, min(key.count, other.key.count))
+            }
+        }
+        return order == 0 ? key.count < other.key.count : order < 0
+    }
 }

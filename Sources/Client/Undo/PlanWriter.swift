@@ -49,13 +49,17 @@ package struct UndoOutcome: Sendable {
 /// Writes steps in as few transactions as the cluster allows. No call tells its limits, so the first Txn is
 /// as large as it may be anywhere, and each refusal makes the following ones smaller.
 struct PlanWriter {
+    /// No Txn has more steps or bytes than this.
+    static let bounds = (count: 16_384, size: 10 << 20)
+
     var outcome = UndoOutcome()
+    var endsAtSkip = false
     private let client: Client
     private let seenRevision: Int64
     private let nextStep: () throws -> Step?
     private var pending: [Step] = []
-    private var countMax = 16_384
-    private var sizeMax = 10 << 20
+    private var countMax = bounds.count
+    private var sizeMax = bounds.size
 
     init(_ client: Client, seenRevision: Int64, _ nextStep: @escaping () throws -> Step?) {
         self.client = client
@@ -63,7 +67,7 @@ struct PlanWriter {
         self.nextStep = nextStep
     }
 
-    /// Tries one Txn. Returns false if no step was left.
+    /// Tries one Txn. Returns false if no step was left, or none may follow.
     mutating func writeNext(_ skipped: ([UInt8], UndoOutcome.Skip) -> Void) async throws -> Bool {
         let batch = try nextBatch()
         if batch.isEmpty { return false }
@@ -80,7 +84,7 @@ struct PlanWriter {
         }
         outcome.skipped += batch.count - rest.count
         pending.replaceSubrange(..<batch.count, with: rest)
-        return true
+        return !endsAtSkip || outcome.skipped == 0
     }
 
     private mutating func nextBatch() throws -> [Step] {

@@ -5,6 +5,8 @@ import HeapModule
 /// Turns the records of a database, which come in the order of revisions, into the last state of each key in
 /// the order of keys. It is an external merge sort. A record without a version is a deletion.
 struct RecordSorter {
+    typealias Duplicate = (Pair, Pair) throws -> Void
+
     private static let runSize = 8 << 20
 
     private let spool = Spool()
@@ -12,15 +14,21 @@ struct RecordSorter {
     private var runs: [Range<Int>] = []
     private var pending: [Data: Pair] = [:]
     private var pendingSize = 0
+    private let duplicate: Duplicate
+
+    /// `duplicate` gets two records of the same key, while they are added or while they are merged.
+    init(duplicate: @escaping Duplicate = { _, _ in }) { self.duplicate = duplicate }
 
     mutating func add(_ record: Pair) throws {
-        pendingSize += record.size - (pending.updateValue(record, forKey: record.key)?.size ?? 0)
+        let replaced = pending.updateValue(record, forKey: record.key)
+        if let replaced { try duplicate(replaced, record) }
+        pendingSize += record.size - (replaced?.size ?? 0)
         if pendingSize >= Self.runSize { try endRun() }
     }
 
     mutating func finish() throws -> any PairCursor {
         try endRun()
-        return try Merge(runs.map { Spool.Reader(spool, $0) })
+        return try Merge(runs.map { Spool.Reader(spool, $0) }, duplicate)
     }
 
     private mutating func endRun() throws {
@@ -43,18 +51,23 @@ struct RecordSorter {
 
         private let runs: [Spool.Reader]
         private var heads = Heap<Head>()
-        private var lastKey: Data?
+        private let duplicate: Duplicate
+        private var last: Pair?
 
-        init(_ runs: [Spool.Reader]) throws {
-            self.runs = runs
+        init(_ runs: [Spool.Reader], _ duplicate: @escaping Duplicate) throws {
+            (self.runs, self.duplicate) = (runs, duplicate)
             for run in runs.indices { try advance(run) }
         }
 
         func next() throws -> Pair? {
             while let head = heads.popMin() {
                 try advance(head.run)
-                defer { lastKey = head.record.key }
-                if head.record.key != lastKey, head.record.version > 0 { return head.record }
+                defer { last = head.record }
+                if let last, last.key == head.record.key {
+                    try duplicate(head.record, last)
+                } else if head.record.version > 0 {
+                    return head.record
+                }
             }
             return nil
         }

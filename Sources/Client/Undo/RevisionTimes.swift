@@ -30,6 +30,11 @@ package struct RevisionTimes: Sendable {
         return times
     }
 
+    /// Returns for each change the user, the certificate and the address that have made it, if a log tells.
+    package func authors(of changes: [Event]) throws -> [String?] {
+        auditLogs.isEmpty ? changes.map { _ in nil } : try AuditLog.authors(of: changes, in: auditLogs)
+    }
+
     /// Returns the revision that the store had at a time, and throws if the files leave that open.
     /// `header` is that of a present response of the cluster.
     package func revision(at time: Timestamp, _ header: ResponseHeader) throws -> Int64 {

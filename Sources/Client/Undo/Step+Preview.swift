@@ -5,7 +5,7 @@ import Wire
 
 extension Step {
     /// A longer value is shown in part.
-    private static let previewSize = 72
+    static let previewSize = 72
     /// So many equal bytes are shown before the first difference.
     private static let leadSize = 24
     /// The difference of two objects is cut after so many lines, and each line after so many characters.

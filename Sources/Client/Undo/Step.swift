@@ -12,7 +12,7 @@ package struct Step: Sendable {
         /// The key has a living lease, or would come back with one. It may be a lock or a registration.
         case leased
 
-        var writes: Bool { self == .create || self == .change || self == .delete }
+        package var writes: Bool { self == .create || self == .change || self == .delete }
     }
 
     package let action: Action
@@ -24,6 +24,9 @@ package struct Step: Sendable {
 
     package var key: [UInt8] { Array(pair.key) }
     package var lease: Int64 { action == .leased && present.lease != 0 ? present.lease : pair.lease }
+
+    /// Whether the key existed when the plan was made.
+    package var exists: Bool { pair.modRevision != 0 }
 
     /// Holds while nobody else has written the key.
     var condition: Compare {

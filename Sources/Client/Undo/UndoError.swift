@@ -4,6 +4,9 @@ import Wire
 /// Why a plan cannot be made, or must not be written.
 package enum UndoError: Error, CustomStringConvertible {
     case compacted(Int64)
+    /// The cluster does not have this revision, or no longer.
+    case unreadable(Int64)
+    case tooLarge([UInt8])
     case future(Int64, newest: Int64)
     /// The revision that the plan was to be compared with has been compacted meanwhile.
     case outdated
@@ -27,6 +30,10 @@ package enum UndoError: Error, CustomStringConvertible {
         switch self {
         case .compacted(let revision):
             "revision \(revision) is compacted: read it with etcdctl undo --archive DIR or --backup FILE"
+        case .unreadable(let revision):
+            "revision \(revision) is compacted or not reached yet; etcdctl history shows the revisions"
+        case .tooLarge(let key):
+            "\(goQuoted(key)) with its value exceeds the member's --max-request-bytes. Nothing was changed"
         case .future(let revision, let newest):
             "there is no revision \(revision): the cluster has revisions 1 to \(newest)"
         case .outdated: "the cluster was compacted while the plan was made: make it again"

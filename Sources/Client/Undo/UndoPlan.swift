@@ -1,23 +1,28 @@
 import EtcdAPI
+import EtcdClient
 import FoundationEssentials
 import Wire
 
-/// The writes that bring a range of keys back to an earlier revision. Making it changes nothing.
+/// The writes that bring a range of keys back to an earlier revision, or to what a file says. Making it
+/// changes nothing.
 package struct UndoPlan {
-    package let toRevision: Int64
+    /// Nil for an import.
+    package let toRevision: Int64?
     /// The revision of the cluster with which the past was compared.
     package let seenRevision: Int64
     let keys: LiveKeys
     private let spool = Spool()
     private var counts: [Step.Action: Int] = [:]
+    /// The number of keys that need no step.
+    package private(set) var sameCount = 0
 
     /// `seen` is the `seenRevision` of an earlier plan, to make the same one again. Nil takes the present.
     ///
     /// A file that is not of this cluster's past is refused, unless the plan can only create keys.
     package init(_ keys: LiveKeys, to past: Past, seen: Int64? = nil, _ scope: UndoScope) async throws {
         let header = try await keys.header()
-        let newest = header.revision
-        (self.keys, toRevision, seenRevision) = (keys, past.revision, seen ?? newest)
+        let (newest, toRevision) = (header.revision, past.revision)
+        (self.keys, self.toRevision, seenRevision) = (keys, toRevision, seen ?? newest)
         let own = [past.stored == nil ? toRevision : nil, seen, scope.revisions?.ranges.last?.upperBound]
         for case let revision? in own {
             guard 1 <= revision, revision <= newest else { throw UndoError.future(revision, newest: newest) }
@@ -27,24 +32,50 @@ package struct UndoPlan {
             if let origin = past.archived, origin.cluster != header.clusterID { throw UndoError.otherCluster }
             earlier = CheckedCursor(earlier, against: keys, at: toRevision)
         }
-        try await compare(earlier, scope, isStored: past.stored != nil)
+        try await compare(earlier, at: toRevision, scope, isStored: past.stored != nil)
     }
 
-    private mutating func compare(_ earlier: any PairCursor, _ scope: UndoScope, isStored: Bool) async throws
-    {
-        let present = PageCursor(keys, at: seenRevision, whenCompacted: .outdated)
-        var (leases, deletions) = (LeaseCache(keys.client), nil as Deletions?)
-        var (nextOld, nextNew) = (try await earlier.next(), try await present.next())
-        while true {
-            var (old, new) = (nextOld, nextNew)
-            if let nextOld, let nextNew, nextOld.key != nextNew.key {
-                if nextOld.precedes(nextNew) { new = nil } else { old = nil }
+    /// Makes the plan of an import into `prefix`, whose range `keys` must be. Keys that the file lacks are
+    /// deleted only if `deletes` is true. `progress` gets the number of keys that were compared.
+    package init(
+        _ keys: LiveKeys, importing file: inout KeyFile, below prefix: [UInt8], deletes: Bool,
+        seen: Int64? = nil, progress: (UInt64) -> Void = { _ in }
+    ) async throws {
+        let (wanted, bounds) = try file.keys(below: prefix)
+        var keys = keys
+        // A small file then costs little in a large prefix, and needs no right to all of it.
+        if !deletes, let (first, last) = bounds {
+            keys.range =
+                first == last ? .key(Bytes(first)) : .range(from: Bytes(first), to: Bytes(last + [0]))
+        }
+        let newest = try await keys.header().revision
+        (self.keys, toRevision, seenRevision) = (keys, nil, min(seen ?? newest, newest))
+        var both = try await PairJoin(wanted, PageCursor(keys, at: seenRevision, whenCompacted: .outdated))
+        var compared: UInt64 = 0
+        while let (wanted, present, pair) = try await both.next() {
+            compared += 1
+            progress(compared)
+            if wanted == nil, !deletes { continue }
+            guard wanted?.value != present?.value else {
+                sameCount += 1
+                continue
             }
-            guard let pair = old ?? new else { return }
-            if old != nil { nextOld = try await earlier.next() }
-            if new != nil { nextNew = try await present.next() }
-            if old?.value == new?.value, old?.lease == new?.lease { continue }
+            var action = present.map { UndoScope().action(for: $0, existed: wanted != nil) } ?? .create
+            if action.writes, let wanted, wanted.lease != 0 { action = .leaseGone }
+            try add(action, key: pair.key, old: wanted ?? Pair(), new: present ?? Pair())
+        }
+    }
 
+    private mutating func compare(
+        _ earlier: any PairCursor, at toRevision: Int64, _ scope: UndoScope, isStored: Bool
+    ) async throws {
+        var both = try await PairJoin(earlier, PageCursor(keys, at: seenRevision, whenCompacted: .outdated))
+        var (leases, deletions) = (LeaseCache(keys.client), nil as Deletions?)
+        while let (old, new, pair) = try await both.next() {
+            guard old?.value != new?.value || old?.lease != new?.lease else {
+                sameCount += 1
+                continue
+            }
             var action = new.map { scope.action(for: $0, existed: old != nil) } ?? .create
             // In one history a key that was not written since a revision is the same at that revision.
             if isStored, action.writes, let new, new.modRevision <= toRevision {
@@ -87,12 +118,14 @@ package struct UndoPlan {
     }
 
     /// Writes the plan. `progress` gets the number of steps that are done, and `skipped` each key that is not
-    /// written after all. Once `isInterrupted` is true no further Txn is begun.
+    /// written after all. Once `isInterrupted` is true no further Txn is begun. An import ends at the first
+    /// Txn that has such a key, because the keys of a configuration belong together.
     package func apply(
         progress: (Int) -> Void = { _ in }, skipped: ([UInt8], UndoOutcome.Skip) -> Void,
         isInterrupted: () -> Bool = { false }
     ) async -> UndoOutcome {
         var writer = PlanWriter(keys.client, seenRevision: seenRevision, steps())
+        writer.endsAtSkip = toRevision == nil
         do {
             while !isInterrupted(), try await writer.writeNext(skipped) {
                 progress(writer.outcome.written + writer.outcome.skipped)
@@ -105,7 +138,7 @@ package struct UndoPlan {
 
     /// Lists up to `stepsMax` steps for each action.
     package func writeFields(_ json: inout JSONWriter, stepsMax: Int) throws {
-        json.number("toRevision", toRevision)
+        if let toRevision { json.number("toRevision", toRevision) } else { json.number("same", sameCount) }
         json.number("seenRevision", seenRevision)
         for action in Step.Action.allCases { json.number("\(action)", count(of: action)) }
         let next = steps()

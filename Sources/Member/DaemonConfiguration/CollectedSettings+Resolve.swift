@@ -1,7 +1,7 @@
 extension CollectedSettings {
     /// Fills in what follows from other values, checks everything in etcd's order, and refuses what
     /// this build cannot do.
-    consuming func resolved(
+    mutating func resolved(
         _ inputs: StartInputs, _ notices: inout [ConfigurationNotice]
     ) throws(ConfigurationFailure) -> ServerConfiguration {
         adoptRetired(&notices)

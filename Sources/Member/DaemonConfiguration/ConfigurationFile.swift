@@ -1,6 +1,7 @@
 import Glibc
 import GoFlags
 import Wire
+import YAML
 
 /// The YAML (or JSON) file of `--config-file`: keys are flag names, some inside the maps
 /// `client-transport-security`, `peer-transport-security`, `socket-options` and `discovery-config`.

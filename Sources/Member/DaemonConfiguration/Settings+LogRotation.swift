@@ -1,5 +1,6 @@
 import Telemetry
 import Wire
+import YAML
 
 extension Settings {
     /// When the log file is set aside; nil without --enable-log-rotation.

@@ -4,7 +4,8 @@ import Telemetry
 /// exit.
 package enum StartCommand: Sendable, Equatable {
     /// Serve with this configuration. The notices are for the log, once it is open.
-    case run(ServerConfiguration, notices: [ConfigurationNotice])
+    /// The settings are the values of all flags that are in force, without passwords.
+    case run(ServerConfiguration, notices: [ConfigurationNotice], settings: [ConfigurationNotice.Field])
     /// Tell whether a start would work (`--check`).
     case check(Result<ServerConfiguration, ConfigurationFailure>, notices: [ConfigurationNotice])
     /// Print this on standard output and exit with 0.
@@ -50,11 +51,14 @@ package struct ConfigurationNotice: Sendable, Equatable {
         package var value: String
     }
 
-    /// The first line of the server's log. Its fields are named as in etcd's, but for `release`.
-    package static func release(commit: String) -> ConfigurationNotice {
-        .info(
+    /// The first line of the server's log. The versions are named as in etcd's, and the settings by their
+    /// flags.
+    package static func release(commit: String, settings: [Field]) -> ConfigurationNotice {
+        var notice = info(
             "starting an etcd server", ("release", "swift-etcd " + Version.release),
             ("etcd-version", Version.etcd), ("git-sha", commit))
+        notice.fields += settings
+        return notice
     }
 
     static func info(_ message: String, _ fields: (String, String)...) -> ConfigurationNotice {
@@ -117,7 +121,7 @@ extension StartCommand {
             }
             let configuration = try collected.resolved(inputs, &notices)
             if line.settings.checkOnly { return .check(.success(configuration), notices: notices) }
-            return .run(configuration, notices: notices)
+            return .run(configuration, notices: notices, settings: collected.settings.fields)
         } catch {
             var failure = error
             failure.notices = notices

@@ -1,4 +1,4 @@
-import Wire
+import YAML
 
 /// Builds the one document of a text from libyaml's events.
 ///
@@ -18,7 +18,7 @@ struct YAMLComposer: ~Copyable {
 
     /// The document, or nil if the text contains none.
     static func compose(_ text: String) throws(YAMLFailure) -> YAMLNode? {
-        var composer = YAMLComposer(events: YAMLEvents(text))
+        var composer = YAMLComposer(events: YAMLEvents(text.utf8))
         return try composer.document()
     }
 
@@ -50,12 +50,7 @@ struct YAMLComposer: ~Copyable {
             node = target.node
             name = nil
         case .scalar(var scalar, let anchor):
-            if scalar.tag == "tag:yaml.org,2002:binary" {
-                guard let plain = Base64.bytes(scalar.text.filter { !$0.isWhitespace }) else {
-                    throw event.failure("!!binary value contains invalid base64 data")
-                }
-                scalar.text = String(decoding: plain, as: UTF8.self)
-            }
+            scalar.text = String(decoding: try scalar.bytes(), as: UTF8.self)
             bytes += scalar.text.utf8.count + (scalar.tag?.utf8.count ?? 0)
             node = .scalar(scalar)
             name = anchor

@@ -1,4 +1,5 @@
 import GoFlags
+import YAML
 
 /// A value of a YAML document, with the line (from 1) at which it starts.
 indirect enum YAMLNode: Equatable {
@@ -35,15 +36,7 @@ indirect enum YAMLNode: Equatable {
     }
 }
 
-/// A word, or a text in quotes or in a block.
-struct YAMLScalar: Equatable {
-    var text: String
-    /// True for a scalar without quotes that is no block. Others are texts unless a tag says otherwise.
-    var isPlain: Bool
-    /// As resolved by libyaml: `tag:yaml.org,2002:int` for `!!int`.
-    var tag: String?
-    var line: Int
-
+extension YAMLScalar {
     /// JSON's name for the kind, by the words of YAML 1.1 as Go's reader takes them: without numbers to
     /// the base 60 and without dates.
     var kind: String {
@@ -81,14 +74,4 @@ struct YAMLScalar: Equatable {
         }
         return Int64(exactly: value).map(String.init) ?? UInt64(exactly: value).map(String.init) ?? digits
     }
-}
-
-/// Why a text is not a YAML document we take.
-struct YAMLFailure: Error, Equatable {
-    /// From 1; nil: libyaml names none.
-    var line: Int?
-    var reason: String
-
-    /// As Go's reader words it: `line 2: did not find expected key`.
-    var text: String { line.map { "line \($0): \(reason)" } ?? reason }
 }

@@ -37,7 +37,8 @@ package enum Daemon {
             let report = StartCheck.report(configuration, notices, sources: sources)
             write(report.text, to: STDOUT_FILENO)
             exit(report.isFine ? 0 : 1)
-        case .run(let configuration, let notices): run(configuration, [.release(commit: commit)] + notices)
+        case .run(let configuration, let notices, let settings):
+            run(configuration, [.release(commit: commit, settings: settings)] + notices)
         }
     }
 

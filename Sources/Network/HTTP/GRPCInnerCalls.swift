@@ -101,6 +101,7 @@ package final class GRPCInnerCalls {
             peer: peer, commonName: commonName, reader: reader, account: responder?.account,
             application.clients)
         origin.host = responder?.host
+        origin.ownAccount?.host = origin.host
         let call = GRPCCall(origin, id: number.id(ofCall: count), route: route, metadata: block)
         application.opened(call)
         return call

@@ -68,6 +68,7 @@ import Scheduling
             ])
         input.prefaceLeft = Self.prefaceBytes.count
         account?.session = self
+        account?.host = host
         if let account { unsent = Reservation(0, of: .answers, for: account.share) }
     }
 

@@ -9,6 +9,7 @@ package protocol SessionHost: AnyObject {
     var peerDescription: String { get }
     /// The common name of the peer's certificate, if one was required.
     var peerCommonName: [UInt8]? { get }
+    func peerSecurity() -> PeerSecurity?
     /// The address of this end of the connection. Reading it is a system call.
     var localAddress: SocketAddress? { get }
     /// As `Connection.delivery`; nil without a socket.
@@ -33,6 +34,7 @@ extension SessionHost {
     package func report(_ limit: ClientLimit) {}
     package func readClock() -> MonotonicTime { now }
     package var peerCommonName: [UInt8]? { nil }
+    package func peerSecurity() -> PeerSecurity? { nil }
     package var localAddress: SocketAddress? { nil }
     package var delivery: (sent: Int, arrived: Int)? { nil }
 }

@@ -35,6 +35,8 @@ package protocol ByteCarrier: ByteMachine {
     var isSecure: Bool { get }
     /// The name that the other side has proved by its certificate, or nil if none was required.
     var peerCommonName: [UInt8]? { get }
+    /// Nil unless this is the server's side of an encrypted connection.
+    func peerSecurity() -> PeerSecurity?
 }
 
 /// A socket and its machine.
@@ -146,6 +148,8 @@ package final class Connection: ReadinessHandler {
 
     /// The common name of the other side's certificate, if one was required (TLS).
     package var peerCommonName: [UInt8]? { carrier?.peerCommonName }
+
+    package func peerSecurity() -> PeerSecurity? { carrier?.peerSecurity() }
 
     /// Lets a carrier process input that it had postponed, as if it had just been received.
     package func callAgain(_ body: () -> Void) { callMachine { _ in body() } }

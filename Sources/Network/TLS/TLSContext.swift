@@ -1,4 +1,5 @@
 import COpenSSL
+import Net
 
 /// Holds what all TLS connections of one event loop and one side share: the source of their credentials, and
 /// the memory into which they decrypt. It belongs to the thread of the loop.
@@ -12,6 +13,9 @@ import COpenSSL
     /// within one call.
     let plain: UnsafeMutableRawBufferPointer
 
+    private var judgements = (since: MonotonicTime(nanoseconds: 0), count: 0)
+
+    private static let judgementsPerSecond = 25
     /// The size of that buffer: several records, each of at most 16 KiB.
     static let plainBytes = 64 * 1024
 
@@ -36,6 +40,14 @@ import COpenSSL
     deinit {
         unsafe BIO_meth_free(wireMethod)
         unsafe plain.deallocate()
+    }
+
+    /// Counts that an open connection is judged by renewed credentials. Returns false if it has to wait,
+    /// because the event loop has checked enough signatures in this second.
+    func admitsJudgement(at now: MonotonicTime) -> Bool {
+        if now - judgements.since >= .seconds(1) { judgements = (now, 0) }
+        judgements.count += 1
+        return judgements.count <= Self.judgementsPerSecond
     }
 
     /// The credentials for a connection that begins now.

@@ -38,6 +38,7 @@ import Wire
 
     /// The common name in the own certificate, or nil when there is none.
     package var commonName: String? { own?.leaf.subject.commonName }
+    var leaf: Certificate? { own?.leaf }
 
     /// The number of trusted certificates.
     package var authorityCount: Int { roots.all.count }

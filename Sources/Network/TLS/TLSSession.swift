@@ -38,6 +38,9 @@ import Net
     package private(set) var failure: String?
     /// The common name of the other side's certificate, if that certificate had to be signed.
     package private(set) var peerCommonName: [UInt8]?
+    var security = PeerSecurity()
+    /// The credentials by which `security` was last judged, if they are not those of the handshake.
+    var laterCredentials: TLSCredentials?
     /// The error found in the other side's certificate.
     var rejection: TLSError?
     var refusedName: String?
@@ -259,6 +262,7 @@ import Net
                 return fail(.untrusted("malformed certificate"))
             }
             peerCommonName = certificate?.subject.commonName.map { Array($0.utf8) }
+            (security.issuer, security.expiry) = (certificate?.issuer.title ?? "", certificate?.notAfter)
             state = .secure
             if let check = acceptor?.addressCheck(certificate, connection.peer) {
                 state = .checking

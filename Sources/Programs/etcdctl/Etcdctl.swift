@@ -9,7 +9,7 @@ enum Etcdctl {
         use: "etcdctl", short: "A simple command line client for etcd3.", sharedFlags: GlobalFlags.all,
         commands: [
             get, put, delete, transaction, compaction, watch, lease, member, endpoint, alarm, defragment,
-            snapshot, history, undo,
+            snapshot, history, undo, export, importKeys, diff,
             moveLeader, downgrade, raiseVersion, lock, elect, auth, user, role, makeMirror, check, doctor,
             top, console, completion, complete, help, version, options,
         ])
@@ -34,6 +34,14 @@ enum Etcdctl {
             return
         }
         let (path, rest) = try CommandPath.find(root, line)
+        do { try await run(path, rest) } catch {
+            var exit = Exit(error)
+            if exit.text != nil, let status = path.command.failureStatus { exit.status = status }
+            throw exit
+        }
+    }
+
+    private static func run(_ path: CommandPath, _ rest: [[UInt8]]) async throws {
         let invocation = try Invocation(path, rest)
         guard let body = path.command.run, !invocation[HelpPage.flag("")] else {
             return Output.standard().write(HelpPage(path: path).text)

@@ -1,5 +1,4 @@
 import CMalloc
-import EtcdClient
 import Glibc
 import Net
 import Terminal
@@ -9,13 +8,8 @@ private func run(_ line: [[UInt8]]) async {
     do {
         try await Etcdctl.run(line)
         exit(0)
-    } catch let exit as Exit {
-        end(exit)
-    } catch let error as EtcdError {
-        if let reason = error.connectionFailure { report("warning: \(reason)") }
-        end(Exit(.error, "\(error)"))
     } catch {
-        end(Exit(.error, "\(error)"))
+        end(Exit(error))
     }
 }
 

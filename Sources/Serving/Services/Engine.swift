@@ -139,7 +139,7 @@ package enum MaintenanceOperation: Equatable, Sendable {
     /// A consistent copy of the database.
     case snapshot
     /// `PrefixCensus`.
-    case prefixes(below: [UInt8], depth: Int)
+    case prefixes(PrefixCensus.Question)
 }
 
 /// How a maintenance operation ended.

@@ -23,28 +23,6 @@ package final class LoopServices: GRPCApplication {
         ["hasleader", "client-api-version", "token", "authorization", "grpcgateway-accept"]
     }
 
-    /// A request in the form that every member reads alike.
-    private enum Form {
-        case plain([UInt8])
-        case refused(GRPCStatus)
-
-        /// `operationsMax` is given for a Txn.
-        init(_ request: [UInt8], _ schema: RequestSchema, operationsMax: Int?) {
-            // The span does not outlive `request`.
-            let bytes = unsafe request.span.bytes
-            let plain: [UInt8]?
-            do { plain = try schema.isPlain(bytes) ? request : schema.plainForm(of: bytes) } catch {
-                self = .refused(GRPCStatus(error))
-                return
-            }
-            self = plain.map(Form.plain) ?? .refused(.malformedRequest)
-            guard let plain, let operationsMax else { return }
-            do { unsafe try Transaction.precheck(plain.span.bytes, operationsMax: operationsMax) } catch {
-                self = .refused(GRPCStatus(error))
-            }
-        }
-    }
-
     private static let publishInterval: Duration = .seconds(1)
     /// The largest request that this thread puts into the plain form, which copies it once for each level.
     private static let rewrittenBytesMax = 16 * 1024
@@ -65,6 +43,7 @@ package final class LoopServices: GRPCApplication {
     let auth: AuthService
     let concurrency: ConcurrencyService
     let health: HealthService
+    private let usage: UsageService
 
     private var unary: UnaryHandlers?
     private var publishDue: MonotonicTime
@@ -92,6 +71,9 @@ package final class LoopServices: GRPCApplication {
         auth = AuthService(context, responder, requests, access)
         concurrency = ConcurrencyService(context, responder, requests, access, kv, watches, leases)
         health = HealthService(responder, context.engine)
+        usage = UsageService(
+            context: context, responder: responder, requests: requests, access: access,
+            maintenance: maintenance)
         publishDue = requests.now + Self.publishInterval
         knownFault = context.engine.status.health.fault
         unary = UnaryHandlers(services: self)
@@ -193,7 +175,7 @@ package final class LoopServices: GRPCApplication {
         let request = bytes.copied()
         let operationsMax = method == .txn ? context.limits.txnOperationsMax : nil
         requests.offload(for: call, method, holding: request.count) {
-            Form(request, schema, operationsMax: operationsMax)
+            RequestForm(request, schema, operationsMax: operationsMax)
         } then: { [unowned self] form in
             switch form {
             // The span does not outlive `plain`.
@@ -316,8 +298,8 @@ package final class LoopServices: GRPCApplication {
             // The answer is made in this step, and must not report its own room.
             call.reserveAnswer(bytes: 0)
             publishCounters()
-            responder.respond(call, method, ClientsResponse(context).encoded)
-        case .prefixes: maintenance.prefixes(call, bytes)
+            usage.clients(call, bytes)
+        case .prefixes: usage.prefixes(call, bytes)
         case .watch, .leaseKeepAlive: fatalError("\(method) has its own handler")
         case .authEnable, .authDisable, .authStatus, .authenticate, .userAdd, .userGet, .userList,
             .userDelete, .userChangePassword, .userGrantRole, .userRevokeRole, .roleAdd, .roleGet, .roleList,
@@ -355,6 +337,7 @@ package final class LoopServices: GRPCApplication {
             if watches.watchers.hub.isCatchingUp(account.share.lane) { account.countCatchingUp() }
         }
         responder.counters.busiest = responder.clients.report(watches: watchCounts, now: requests.now)
+        responder.counters.connections = responder.clients.connections(watches: watchCounts)
         responder.counters.inflightBytes = requests.scheduler.held.bytes
         context.metrics.publish(responder.counters, loop: index)
     }

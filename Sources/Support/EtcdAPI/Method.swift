@@ -82,8 +82,8 @@ package enum Method: Int, CaseIterable, Sendable {
         case .healthWatch: Row(.health, .serverStream, .anybody, .reads)
         case .healthList: Row(.health, .unary, .anybody, .reads)
 
-        case .clients: Row(.usage, .unary, .root, .reads, "usage/clients", learners: true)
-        case .prefixes: Row(.usage, .unary, .root, .reads, "usage/prefixes", learners: true)
+        case .clients: Row(.usage, .unary, .user, .reads, "usage/clients", learners: true)
+        case .prefixes: Row(.usage, .unary, .user, .reads, "usage/prefixes", learners: true)
         }
     }
 }

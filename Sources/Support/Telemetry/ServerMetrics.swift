@@ -46,6 +46,8 @@ package struct MemberMetrics: Sendable {
     package let isLearner: Gauge
     package let isDiskStalled: Gauge
     package let sendsClientsOn: Labelled<Gauge>
+    package let settings: Labelled<Gauge>
+    package let supervisor: Labelled<Gauge>
     package let leaderChanges: Counter
     /// Label: the id in hexadecimal. Set to 1.
     package let id: Labelled<Gauge>
@@ -75,6 +77,11 @@ package struct MemberMetrics: Sendable {
         isDiskStalled = r.gauge("etcd_disk_wal_stalled", "1 while a write of the WAL does not return.")
         sendsClientsOn = r.gauges(
             "etcd_server_sends_clients_on", "1 while this member sends its clients to the others.", "reason")
+        settings = r.gauges(
+            "etcd_server_setting", "1 for the value of a flag that all members should have alike.", "flag",
+            "value")
+        supervisor = r.gauges(
+            "etcd_server_supervisor", "1 for what runs this member, such as systemd.", "name")
         openPeerPort = r.gauges(
             "etcd_server_peer_port_open", "1 while an application can pass for a member.", "reason")
         failedLogins = r.counter("etcd_server_failed_logins_total", "Logins with a wrong name or password.")

@@ -66,7 +66,8 @@ def test_a_released_lock_does_not_come_back_unless_it_is_asked_for(store):
     lease = store.lease()
     revision = store.put(key := b"/app/lock/%x" % lease, b"", lease)
     released = store.delete(key)
-    assert f"(its lease {lease:016x} is alive)" in store.undo("--to-revision", revision, "--yes")
+    plan = store.undo("--to-revision", revision, "--yes")
+    assert f"skip    {key.decode()}  (stays deleted: its lease {lease:016x} is alive)" in plan and "keep" not in plan
     assert store.pairs() == {}
     store.undo("--to-revision", revision, "--yes", "--include-leased")
     shell(command(store.undo("--to-revision", released, "--yes", "--include-leased"), "to undo this"))

@@ -4,6 +4,7 @@ import datetime
 import json
 import os
 import re
+import subprocess
 import time
 import urllib.error
 
@@ -176,8 +177,8 @@ def test_an_import_refuses_a_file_without_values_and_shows_what_it_would_write(p
     click(page, "Import")
     for text, plan in (
             (run(etcdctl(store.server, "get", "/typed/", "--prefix", "--keys-only", "-wjson")).stdout, "has no values"),
-            (typed("443"), "value of /typed/port is not in base64"), (typed(""), "This empties 1 value"),
-            (typed(8080), "value of /typed/port is not in base64"), (typed(encoded("81")), '/typed/port"80""81"'),
+            (typed("443"), 'of "/typed/port" is not in base64'), (typed(""), "This empties 1 value"),
+            (typed(8080), 'of "/typed/port" is not in base64'), (typed(encoded("81")), '/typed/port"80""81"'),
             (typed("8080"), re.compile(r'must be in base64.*"80""\\xf3O4"'))):
         page.get_by_label("File").set_input_files({"name": "a.json", "mimeType": "text/json", "buffer": text.encode()})
         expect(region(page, "Plan")).to_contain_text(plan)
@@ -246,32 +247,34 @@ def test_keys_are_found_by_a_part_of_their_name(page, store):
     expect(matches).to_have_count(2)
 
 
-@pytest.mark.release
 def test_a_prefix_is_exported_and_imported_below_another(page, store, tmp_path):
     store.put_all(f"/from/many/{number}" for number in range(130))
     store.put(b"/from/\xff", bytes(range(256)))
     store.put("/from/lock", "", lease=store.lease())
+    for number in range(3):
+        store.put(f"/from/large/{number}", "x" * 1_100_000)
     store.put("/to/many/0", "v")
     visit(page, store, "prefix=/from/")
     with page.expect_download() as download:
         click(page, "Export")
+    assert download.value.path().read_text() == run(etcdctl(store.server, "export", "/from/")).stdout
     visit(page, store, "prefix=/to/")
     expect(page.get_by_role("heading", name="/to/")).to_be_visible()
     click(page, "Import")
     with open(tmp_path / "large.json", "wb") as file:
-        file.truncate(100_000_001)
+        file.truncate((4 << 20) + 1)
     page.get_by_label("File").set_input_files(file.name)
-    expect(region(page, "Plan")).to_contain_text("at most 100 MB")
+    expect(region(page, "Plan")).to_contain_text("at most 4 MiB. Use etcdctl import")
     for text, plan in (
-            ("[1", "This is no file of Export"),
+            ("[1", "this is no file of etcdctl export"),
             (run(etcdctl(store.server, "get", "/to/", "--prefix", "-w", "json")).stdout, "The same1There is nothing"),
             (run(etcdctl(store.server, "get", "/from/lock", "-w", "json")).stdout, "keys outside this prefix"),
-            (download.value.path().read_text(), "Create130The same1Lease ended1")):
+            (download.value.path().read_text(), "Create133The same1The plan does not fit in one transaction")):
         page.get_by_label("File").set_input_files({"name": "a.json", "mimeType": "text/json", "buffer": text.encode()})
         expect(region(page, "Plan")).to_contain_text(plan)
     store.put("/to/many/1", "theirs")
     click(page.get_by_role("dialog"), "Import")
-    expect(region(page, "Plan")).to_contain_text("Create129Change1")
+    expect(region(page, "Plan")).to_contain_text("Change1The same")
     assert store.get("/to/many/1") == b"theirs"
     picture(page, "import")
     confirm(page, "Import")
@@ -292,6 +295,25 @@ def test_text_has_its_syntax_and_keeps_its_line_ends_in_an_edit(page, store):
         editor(page).fill(editor(page).input_value() + "more\n")
         confirm(page, "Save")
         assert store.get("/text") == saved
+
+
+def test_holders_leases_connections_and_history_are_shown(page, store):
+    store.enqueue("/held")
+    store.lease()
+    for _ in range(3):
+        store.put("/churn/key", "x" * 1_400_000)
+    visit(page, store, "leases")
+    expect(region(page, "Lock").filter(has_text="/held/")).to_contain_text(re.compile(r"Holds\w+127.0.0.1:\d+"))
+    expect(row(page, "By client", "127.0.0.1")).to_be_visible()
+    picture(page, "holders")
+    with subprocess.Popen(etcdctl(store.server, "watch", "/held")) as watch:
+        try:
+            visit(page, store, "cluster")
+            expect(row(page, "Largest prefixes", "/churn/")).to_contain_text("1.4 MB2.8 MB")
+            expect(row(page, "Connections", re.compile("1$"))).to_contain_text("127.0.0.1:", timeout=20_000)
+            picture(page, "usage")
+        finally:
+            watch.kill()
 
 
 def test_a_lease_is_revoked(page, store):

@@ -338,12 +338,13 @@ def test_the_program_serves_each_file_as_it_is_in_the_sources_and_no_other(store
     assert [ask(f"{store.url}/ui/{name}")[0] for name in ("jsconfig.json", "../README.md", "doctor")] == [404, 404, 405]
 
 
-def test_the_findings_need_a_login_and_the_usage_needs_root(guarded):
+def test_the_findings_and_the_usage_need_a_login(guarded):
     guarded.add_user("nobody")
     token = guarded.call("auth/authenticate", name="nobody", password="nobody")["token"]
     assert [ask(f"{guarded.url}/ui/doctor", b"", Authorization=each)[0] for each in ("", "x", token)] == [401, 401, 200]
     for path in ("clients", "prefixes"):
-        assert ask(f"{guarded.url}/v3/usage/{path}", b"{}", Authorization=token)[0] == 403
+        assert "user name is empty" in ask(f"{guarded.url}/v3/usage/{path}", b"{}")[2]
+        assert encoded("root") not in ask(f"{guarded.url}/v3/usage/{path}", b"{}", Authorization=token)[2]
 
 
 def test_a_member_examines_the_others_over_mutual_tls(tmp_path):

@@ -70,7 +70,8 @@ def test_the_version_is_held_until_it_is_raised(real):
         for each in cluster.members:
             assert_tells(each, minor)
         code, out, _ = etcdctl(first, "doctor")
-        assert code == 0 and f"is held at version 3.{minor}" in out and "closes the way back" in out
+        assert code == 0 and f"is held at version 3.{minor}" in out
+        assert ("closes the way back" in out) == (minor < 7)
 
         enable_auth(first)
         run(first, "--user=root:secret", "user", "add", "alice:pw")

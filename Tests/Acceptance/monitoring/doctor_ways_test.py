@@ -14,6 +14,7 @@ from framework.clients.rpc import Client, outcome
 from framework.commands.tools import PROGRAMS
 from framework.faults.advice import delete_log
 from framework.faults.damage import PUT
+from framework.members.automatic import unstarted
 from framework.members.clusters import Cluster
 from framework.members.proxies import Gateway, Proxy
 from framework.members.servers import OURS, REAL, Server, eventually, free_ports
@@ -42,9 +43,6 @@ class Way(typing.NamedTuple):
     findings: dict = SEEN
     # What could not be asked, with the command that helps: in every state, or by state.
     unasked: str | dict = ""
-    # The command that runs etcdctl, and the only supervisor that may be advised there.
-    place: tuple = ()
-    supervisor: str = ""
 
 
 def check(way, state):
@@ -53,7 +51,7 @@ def check(way, state):
     expected, deadline, seconds = way.findings[state], time.monotonic() + 90, 0.3
     while True:
         done = subprocess.run(
-            [*way.place, PROGRAMS / "etcdctl", "doctor", "-wjson", *way.flags,
+            [PROGRAMS / "etcdctl", "doctor", "-wjson", *way.flags,
              f"--command-timeout={seconds}s", f"--dial-timeout={seconds}s"],
             capture_output=True, text=True, timeout=120, env={"PATH": os.environ["PATH"]}, check=False)
         report = json.loads(done.stdout)
@@ -66,9 +64,6 @@ def check(way, state):
     assert done.returncode == int(bool(found) or not report["conclusive"])
     assert not re.search(r"[{\\]", "".join(found)) and "secret" not in done.stdout
     assert not (way.findings is BLIND and report["conclusive"])
-    if way.supervisor and state not in ("healthy", "full"):
-        advised = re.findall("systemctl|kubectl|crictl|podman|docker", done.stdout.replace("journalctl", "systemctl"))
-        assert set(advised) == {way.supervisor}
 
 
 def walk(cluster, ways, *login):
@@ -98,16 +93,33 @@ def among(*folders):
     return ("unshare", "--map-root-user", "--mount", "sh", "-ec", script, "-")
 
 
-def test_plain_and_through_something_in_between_and_in_containers():
+POD = ("env", "KUBERNETES_SERVICE_HOST=127.0.0.1")
+
+
+@pytest.mark.parametrize(("place", "command"), [
+    (among("/run/.containerenv"), "podman"), (among("/run") + POD, "kubectl"),
+    (among("/etc/kubernetes/pki/etcd") + POD, "crictl"), (among("/run/systemd/system"), "systemctl")])
+@pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])
+def test_the_advice_goes_by_what_runs_the_members_or_else_by_their_machine(binary, place, command):
+    with unstarted(Cluster(*FLAGS, binary=binary)) as cluster:
+        running = cluster.members[:2]
+        for each in running:
+            each.start(wait=False, prefix=("env", "--unset=INVOCATION_ID", *place) if binary == OURS else ())
+        running[0].wait_until_healthy()
+        own = among("/run/.containerenv") + POD if binary == OURS else place
+        done = subprocess.run([*own, PROGRAMS / "etcdctl", "doctor", f"--endpoints={running[0].endpoint}"],
+                              capture_output=True, text=True, env={"PATH": os.environ["PATH"]}, check=False)
+        assert set(re.findall("systemctl|kubectl|crictl|podman|docker", done.stdout)) == {command}
+
+
+def test_plain_and_through_something_in_between():
     with Cluster(*FLAGS) as cluster:
         first = cluster.members[0].endpoint
-        one, pod = f"--endpoints={first}", ("env", "KUBERNETES_SERVICE_HOST=127.0.0.1")
+        one = f"--endpoints={first}"
         with Gateway(one) as gateway, Proxy(first) as proxy:
             walk(cluster, [
-                Way([f"--endpoints={cluster.endpoints}"], place=among("/run/systemd/system"), supervisor="systemctl"),
-                Way([one], place=among("/run/.containerenv"), supervisor="podman"),
-                Way([one], place=among("/run") + pod, supervisor="kubectl"),
-                Way([one], place=among("/etc/kubernetes/pki/etcd") + pod, supervisor="crictl"),
+                Way([f"--endpoints={cluster.endpoints}"]),
+                Way([one]),
                 Way([f"--endpoints={gateway.address}"]),
                 Way([f"--endpoints={proxy.address}"], UNLISTED, "proxy lists only itself"),
                 Way([one, "--insecure-skip-tls-verify"], BLIND, "does not speak TLS .*--endpoints=http://"),

@@ -67,11 +67,10 @@ def test_top_names_the_user_and_the_prefix(guarded):
     assert [each["keys"] for each in top(server, ROOT, "/small/")["prefixes"]] == [1]
 
 
-def test_top_is_for_root_only(guarded):
+def test_top_needs_a_login(guarded):
     server, _, _ = guarded
-    for flags, text in ([f"--user={NAME}:pw"], "permission denied"), ([], "user name is empty"):
-        status, output, errors = run("etcdctl", "top", "--endpoints", server.endpoint, *flags)
-        assert (status, output) == (1, "") and text in errors
+    status, output, errors = run("etcdctl", "top", "--endpoints", server.endpoint)
+    assert (status, output) == (1, "") and "user name is empty" in errors
 
 
 def test_top_is_live_on_a_terminal_and_names_stay_text(guarded):

@@ -10,7 +10,7 @@ enum TimedWork: String {
         switch self {
         case .puts: for _ in 0..<count { try await client.put("key", "value") }
         case .gets: for _ in 0..<count { _ = try await client.get("key") }
-        case .lists: return try await client.get(keys).map(\.key).count
+        case .lists: return try await client.get(keys).count
         case .view: for try await state in client.view(keys) { return state.keyValues.count }
         case .history:
             var seen = 0

@@ -20,11 +20,11 @@ func start(
 
 extension StartCommand {
     var configuration: ServerConfiguration? {
-        if case .run(let configuration, _) = self { configuration } else { nil }
+        if case .run(let configuration, _, _) = self { configuration } else { nil }
     }
 
     var notices: [ConfigurationNotice] {
-        if case .run(_, let notices) = self { notices } else { [] }
+        if case .run(_, let notices, _) = self { notices } else { [] }
     }
 
     var failure: ConfigurationFailure? {

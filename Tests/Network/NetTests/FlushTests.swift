@@ -37,6 +37,7 @@ private final class Carrier: ByteCarrier {
     let failure: String? = nil
     let isSecure = false
     let peerCommonName: [UInt8]? = nil
+    func peerSecurity() -> PeerSecurity? { nil }
 
     func carry(_ machine: any ByteMachine) { self.machine = machine }
     func received(_ bytes: UnsafeRawBufferPointer) { unsafe machine?.received(bytes) }

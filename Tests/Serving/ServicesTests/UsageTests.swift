@@ -105,7 +105,7 @@ import Testing
 
     private func prefixes(_ member: TestMember, below prefix: String = "", depth: Int) throws -> [String] {
         var census = PrefixCensus()
-        return try census.rows(of: member.keyspace.makeReader(), below: Array(prefix.utf8), depth: depth)
+        return census.rows(of: member.keyspace, .init(prefix: Array(prefix.utf8), depth: depth))
             .map { "\(String(decoding: $0.prefix, as: UTF8.self)) \($0.keys) \($0.writes)" }
     }
 
@@ -115,7 +115,7 @@ import Testing
             try member.put(key, String(repeating: "v", count: 100))
         }
         try member.delete("gone/1")
-        #expect(try prefixes(member, depth: 2) == [" 6 7", "/r/ 4 5", "/r/pods/ 2 3", "x/ 1 1"])
+        #expect(try prefixes(member, depth: 2) == [" 6 7", "/r/ 4 5", "/r/pods/ 2 3", "gone/ 0 0", "x/ 1 1"])
         #expect(try prefixes(member, depth: 0) == [" 6 7"])
         #expect(try prefixes(member, below: "/r/pods/", depth: 9) == ["/r/pods/ 2 3", "/r/pods/n/ 2 3"])
         #expect(try prefixes(member, below: "none", depth: 1) == ["none 0 0"])

@@ -335,15 +335,13 @@ private final class TestStream {
         #expect(member.watcherCount == 0)
     }
 
-    @Test func `progress requests beyond the share of a tick are answered at the next`() throws {
+    @Test func `progress requests need no look at watchers that are known to be current`() throws {
         let member = try TestMember()
         let stream = TestStream(member)
         for _ in 0..<WatchStream.looksPerTick / 16 { try stream.create("k") }
         _ = try stream.next()
         for _ in 0..<50 { try stream.requestProgress() }
-        #expect(try stream.next().count == 16)
-        member.advance(.milliseconds(50))
-        #expect(try stream.lines() == Array(repeating: "-1 r1", count: 34))
+        #expect(try stream.lines() == Array(repeating: "-1 r1", count: 50))
     }
 
     @Test func `idle watchers that ask for it are told the revision each interval`() throws {

@@ -15,7 +15,7 @@ extension Client {
         guard case .requestRange(let request) = operation.request else {
             fatalError("This operation was made as a get, but its request is no range.")
         }
-        return GetResponse(try await ask(.range, request))
+        return try GetResponse(encoded: await ask(.range, encoded: encoded(request), within: timeout))
     }
 
     /// Writes a key.

@@ -11,7 +11,9 @@ public struct KeyValue: Hashable, Sendable {
     public var version: Int64
     /// The lease that the key ends with; nil: none.
     public var lease: LeaseID?
+}
 
+extension KeyValue {
     init(_ stored: EtcdAPI.KeyValue) {
         key = Bytes(stored.key)
         value = Bytes(stored.value)
@@ -37,6 +39,13 @@ public struct GetResponse: Sendable, RandomAccessCollection {
         total = response.count
         more = response.more
         keyValues = response.kvs.map(KeyValue.init)
+    }
+
+    init(encoded: [UInt8]) throws(EtcdError) {
+        let list = try ListMessage(encoded, list: RangeResponse.Field.kvs)
+        let response: RangeResponse = try decoded(list.outline)
+        (revision, total, more) = (response.header.revision, response.count, response.more)
+        keyValues = try list.keyValues()
     }
 
     public var startIndex: Int { 0 }

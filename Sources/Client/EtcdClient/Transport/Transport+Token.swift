@@ -125,6 +125,12 @@ func encoded(_ message: some Message) -> [UInt8] {
 /// The message that a server sent.
 func decoded<M: Message>(_ bytes: [UInt8]) throws(EtcdError) -> M {
     do { return try M(serializedBytes: bytes) } catch {
-        throw EtcdError(.internal, "grpc: failed to unmarshal the received message: \(error)")
+        throw .unreadable(error)
+    }
+}
+
+extension EtcdError {
+    static func unreadable(_ error: any Error) -> EtcdError {
+        EtcdError(.internal, "grpc: failed to unmarshal the received message: \(error)")
     }
 }

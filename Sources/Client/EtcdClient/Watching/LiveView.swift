@@ -43,7 +43,9 @@ public struct LiveView: AsyncSequence, Sendable {
         ) async throws(EtcdError) -> State? {
             switch try await follower.next() {
             case .keys(let found):
-                tables = Tables(Dictionary(found.map { ($0.key, $0) }) { $1 }, apply: Self.apply)
+                var table = [Bytes: KeyValue](minimumCapacity: found.count)
+                for pair in found { table[pair.key] = pair }
+                tables = Tables(table, apply: Self.apply)
                 return State(revision: found.revision, table: tables.newest, contact: follower.contact)
             case .revision(let revision, let events):
                 tables.advance(by: events)

@@ -31,9 +31,9 @@ public struct Watch: AsyncSequence, Sendable {
         public mutating func next(
             isolation actor: isolated (any Actor)? = #isolation
         ) async throws(EtcdError) -> Update? {
-            let response = try await watcher.next()
-            if response.canceled { throw EtcdError(ending: response) }
-            return Update(revision: response.header.revision, events: response.events.map(Event.init))
+            let (outline, list) = try await watcher.nextMessage()
+            if outline.canceled { throw EtcdError(ending: outline) }
+            return Update(revision: outline.header.revision, events: try list.events())
         }
     }
 
@@ -61,12 +61,6 @@ public struct Event: Hashable, Sendable {
     public let keyValue: KeyValue
     /// The key as it was before, where that was asked for and it existed.
     public let previous: KeyValue?
-
-    init(_ event: EtcdAPI.Event) {
-        kind = event.type == .delete ? .delete : .put
-        keyValue = KeyValue(event.kv)
-        previous = event.hasPrevKv ? KeyValue(event.prevKv) : nil
-    }
 }
 
 extension Client {

@@ -21,8 +21,8 @@ package actor Watcher {
     /// The messages that have come, the next one last. They are decoded one at a time, because small events
     /// take far more memory once they are decoded.
     private var unread: [[UInt8]] = []
-    /// What is decoded and not told yet.
-    private var waiting: EtcdAPI.WatchResponse?
+    /// What is not told yet. The outline has only the last event.
+    private var waiting: (outline: EtcdAPI.WatchResponse, list: ListMessage)?
     /// Before a lost watch is asked for again.
     private var pause = Transport.pauseMin
     private var isBeingRead = false
@@ -51,6 +51,11 @@ package actor Watcher {
 
     /// The next message: events, how far there are none, or that the server has ended the watch (`canceled`).
     package func next() async throws(EtcdError) -> EtcdAPI.WatchResponse {
+        let (outline, list) = try await nextMessage()
+        return outline.canceled || !list.hasSeveral ? outline : try decoded(list.message)
+    }
+
+    func nextMessage() async throws(EtcdError) -> (outline: EtcdAPI.WatchResponse, list: ListMessage) {
         if isBeingRead { throw .secondReader }
         isBeingRead = true
         defer { isBeingRead = false }
@@ -80,12 +85,13 @@ package actor Watcher {
 
     private func receive() async throws(EtcdError) {
         if let message = unread.popLast() {
-            var response: EtcdAPI.WatchResponse = try decoded(message)
+            let list = try ListMessage(message, list: EtcdAPI.WatchResponse.Field.events)
+            var response: EtcdAPI.WatchResponse = try decoded(list.outline)
             if endsAtRestore, response.created, !response.canceled {
                 response.canceled = await mayBeRestored(response.header)
             }
             if !response.canceled { lastHeader = response.header }
-            if try await take(response) { waiting = response }
+            if try await take(response) { waiting = (response, list) }
             return
         }
         let number: Int

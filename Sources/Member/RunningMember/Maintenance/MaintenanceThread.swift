@@ -77,8 +77,8 @@ package struct MaintenanceThread {
                 return .hashKV(
                     hash: answer.hash, compactRevision: answer.compactRevision,
                     hashRevision: answer.hashRevision)
-            case .prefixes(let prefix, let depth):
-                return .prefixes(try census.rows(of: keyspace.makeReader(), below: prefix, depth: depth))
+            case .prefixes(let question):
+                return .prefixes(census.rows(of: keyspace, question))
             case .snapshot, .defragment:
                 fatalError(
                     "The maintenance thread was asked for \(operation), which other threads do.")

@@ -25,7 +25,7 @@ extension StartCheck {
     /// If the data directory is that of the service, all later checks are made as its user.
     mutating func enterService() {
         guard let unit = ServiceUnit(),
-            case .run(let service, _) = StartCommand.parse(
+            case .run(let service, _, _) = StartCommand.parse(
                 StartInputs(arguments: ["etcd"] + unit.flags, environment: unit.environment)),
             unit.absolute(service.member.dataDirectory) == resolved(directory.root)
         else { return }

@@ -1,5 +1,6 @@
 import Backend
 import DaemonConfiguration
+import Doctor
 import EtcdAPI
 import HTTP
 import Journal
@@ -40,6 +41,8 @@ final class MemberFeed: Sendable {
         gauges.id.with(id).set(1)
         telemetry.metrics.network.knownPeers.with(id, id).set(1)
         gauges.quotaBytes.set(Self.quota(Int64(configuration.storage.quotaBackendBytes)))
+        for (flag, value) in configuration.sharedSettings { gauges.settings.with(flag, value).set(1) }
+        gauges.supervisor.with(ProcessSupervisor.local.rawValue).set(1)
         for feature in FeatureGates.Feature.allCases {
             gauges.features.with(feature.rawValue, feature.stage.rawValue)
                 .set(configuration.features.isEnabled(feature))

@@ -15,6 +15,10 @@ package final class ClientAccount {
     private(set) var record: ClientRecord
     /// Nil for a call from within the process, and after the connection has ended.
     var session: HTTP2ServerSession?
+    /// The connection, until it has ended.
+    var host: (any SessionHost)?
+    /// The calls that are in the record.
+    private(set) var settledCalls = 0
     /// Its part of the time of the last seconds, by which the busiest connection of a client is found.
     var recentTime = 0.0
     /// What decides its part in the time for watches since the last report, besides `usage` and open watches.
@@ -85,6 +89,7 @@ package final class ClientAccount {
     func settle() {
         recentTime += usage.time.value
         watchWeight += usage.sentBytes
+        settledCalls += usage.calls
         record.add(usage, remote: remote, weight: recentTime)
         usage = ClientUsage()
     }
@@ -92,7 +97,7 @@ package final class ClientAccount {
     func close() {
         guard isOpen else { return }
         isOpen = false
-        session = nil
+        (session, host) = (nil, nil)
         settle()
         record.accounts -= 1
         ledger.forget(self)

@@ -16,6 +16,22 @@ package struct ClientReport: Sendable {
     package var recentTime: Duration
 }
 
+/// One open connection, as of the last `ClientLedger.connections`.
+package struct ConnectionReport: Sendable {
+    package var client: ClientName
+    package var remote: String
+    package var commonName: [UInt8]?
+    package var security: PeerSecurity?
+    package var calls: Int
+    package var watches: Int
+
+    /// Those that could not connect again come first, and then those whose certificate ends soonest.
+    fileprivate var urgency: Int64 {
+        security?.refusal != nil
+            ? .min : security?.formerAuthority != nil ? .min + 1 : security?.expiry ?? .max
+    }
+}
+
 /// Counts what the clients of one event loop cost. It belongs to the thread of that loop.
 ///
 /// Time is counted in laps: whoever is charged pays for the time since the last charge, or since the pass
@@ -26,6 +42,7 @@ package final class ClientLedger {
     /// The number of clients without a connection that are remembered, and the number of clients in a report.
     /// The busiest ones are kept.
     package static let clientsMax = 256
+    package static let connectionsMax = 1024
     /// A watch that gets no event costs about as much as an event of this size.
     static let watchBytes = 64
     /// "Recent" is the present period and the one before.
@@ -110,6 +127,22 @@ package final class ClientLedger {
                 watches: open[record.share.number] ?? 0, heldBytes: record.share.held.bytes,
                 total: record.total, recent: record.recent, recentTime: now - recentBegan)
         }
+    }
+
+    /// Returns up to `connectionsMax` of the open connections, and the number of all. It has to follow
+    /// `report`.
+    package func connections(watches: [Int: Int]) -> (listed: [ConnectionReport], count: Int) {
+        var all: [ConnectionReport] = accounts.values.compactMap { account in
+            guard let host = account.host else { return nil }
+            return ConnectionReport(
+                client: account.name, remote: account.remote, commonName: host.peerCommonName,
+                security: host.peerSecurity(), calls: account.settledCalls,
+                watches: watches[account.number] ?? 0)
+        }
+        if all.count <= Self.connectionsMax { return (all, all.count) }
+        let order = all.indices.map { (all[$0].urgency, -all[$0].calls, $0) }.sorted(by: <)
+        all = order.prefix(Self.connectionsMax).map { all[$0.2] }
+        return (all, order.count)
     }
 
     /// An event costs about as much as its bytes.

@@ -73,6 +73,11 @@ import Notation
     /// The bytes of the serial number, without its sign.
     var serial: [UInt8] { unsafe PEMFile.serial(X509_get0_serialNumber(x509)) }
 
+    /// A new authority often has the name of the old one, but another key.
+    func hasIssuer(of other: Certificate) -> Bool {
+        issuer.encoded == other.issuer.encoded && extensions.authorityKeyID == other.extensions.authorityKeyID
+    }
+
     var isSelfIssued: Bool { issuer.encoded == subject.encoded }
 
     /// Checks that `parent` may sign certificates, and has signed this one.

@@ -6,6 +6,8 @@ struct DistinguishedName {
     /// The first organisation, if there is any.
     private(set) var organization: String?
 
+    var title: String { commonName ?? organization ?? "an authority without a name" }
+
     init(_ name: DER) throws(CertificateError) {
         encoded = name.bytes
         for set in try name.all(DER.Tag.set) {

@@ -31,6 +31,8 @@ struct Command: Sendable {
     /// Understood by the commands of a group, behind and before their names.
     var sharedFlags: [any AnyFlag] = []
     var commands: [Command] = []
+    /// The exit status for every error that has a text, where the usual ones mean something else.
+    var failureStatus: Int32?
     /// Nil for a group.
     var run: Body?
 

@@ -1,3 +1,4 @@
+import EtcdClient
 import Glibc
 import Terminal
 
@@ -14,7 +15,7 @@ struct Exit: Error {
         case badArguments = 128
     }
 
-    let status: Int32
+    var status: Int32
     /// Nil: everything is said.
     let text: String?
 
@@ -27,6 +28,12 @@ struct Exit: Error {
     init(status: Int32) {
         self.status = status
         text = nil
+    }
+
+    /// Warns of the failure of a connection that lies behind the error.
+    init(_ error: any Error) {
+        if let reason = (error as? EtcdError)?.connectionFailure { report("warning: \(reason)") }
+        self = error as? Exit ?? Exit(.error, "\(error)")
     }
 
     static func badArguments(_ text: String) -> Exit { Exit(.badArguments, text) }

@@ -8,7 +8,8 @@ enum PastFlags {
     static let prefix = Flag("prefix", false, "take all keys that begin with the given one")
     static let archive = Flag("archive", [UInt8](), "folder that a member's --archive-dir has written")
     static let auditLog = Flag(
-        "audit-log", TextList(texts: []), "files of the members' --audit-log, for the times of revisions")
+        "audit-log", TextList(texts: []),
+        "files of the members' --audit-log, for the times and authors of revisions")
 }
 
 /// A revision as Go reads a number, or as the console prints it: `3,669`.
@@ -63,10 +64,15 @@ extension Invocation {
         if range.key.isEmpty {
             throw Exit.badArguments("the key is empty; with --prefix that means all keys")
         }
+        let (configuration, printer) = try await prepareForTextOrJSON()
+        return (try LiveKeys(range, configuration), printer)
+    }
+
+    mutating func prepareForTextOrJSON() async throws -> (configuration: Configuration, printer: Printer) {
         let (configuration, printer) = try await prepare()
         guard printer.format == .simple || printer.format == .json else {
             throw Printer.unsupported(printer.format)
         }
-        return (try LiveKeys(range, configuration), printer)
+        return (configuration, printer)
     }
 }

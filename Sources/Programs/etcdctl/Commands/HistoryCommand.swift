@@ -13,8 +13,8 @@ extension Etcdctl {
             Shows each revision of a key since the last compaction, the oldest first, with the lines that
             differ from the one before. With --prefix it lists which keys were created, changed and deleted.
 
-            The store keeps no times. They are shown with --archive or --audit-log. With --archive the changes
-            before the last compaction are shown too.
+            The store keeps no times. They are shown with --archive or --audit-log, which also tells who made
+            each change. With --archive the changes before the last compaction are shown too.
             """,
         group: .kv, isAddition: true,
         flags: [PastFlags.archive, PastFlags.auditLog, PastFlags.prefix, historyStart] + Decoding.flags

@@ -10,6 +10,10 @@ extension Etcdctl {
         "interval", Duration.seconds(2), "time between updates on a terminal")
     private static let topLimit = Flag("limit", Int64(10), "most rows of each table (0: all that are known)")
     private static let topDepth = Flag("depth", Int64(2), "levels of prefixes, each ending with a slash")
+    private static let topConnections = Flag(
+        "connections", false, "list the connections with their certificates, in place of the other tables")
+    private static let topHolder = Flag(
+        "holder", [UInt8](), "tell who holds this key, lock, election or lease, and nothing else")
 
     static let top = Command(
         use: "top [options] [prefix]",
@@ -18,9 +22,14 @@ extension Etcdctl {
             Shows the clients of each endpoint, the busiest first, and the largest prefixes of the keys, or of
             those below the given prefix. Rates are the mean of the last five to ten seconds.
 
-            On a terminal the tables are updated until Ctrl-C. With authentication on, only root may ask.
+            HISTORY is what old revisions and deleted keys take until they are compacted. Leases count for the
+            client that has last granted or renewed them at that member.
+
+            On a terminal the tables are updated until Ctrl-C. A user without the role root sees its own
+            connections and leases, and the keys that it may read.
             """,
-        group: .utility, flags: [topCluster, topDepth, topInterval, topLimit, topOnce]
+        group: .utility,
+        flags: [topCluster, topConnections, topDepth, topHolder, topInterval, topLimit, topOnce]
     ) { invocation in
         var invocation = invocation
         if invocation.arguments.count > 1 { throw Exit.badArguments("top accepts at most one prefix") }
@@ -30,6 +39,14 @@ extension Etcdctl {
             throw Exit.badArguments("--interval must be at least 100ms")
         }
         let (configuration, printer) = try await invocation.prepare()
+        let limit = invocation[topLimit] == 0 ? .max : Int(invocation[topLimit])
+        if invocation.isGiven(topHolder) {
+            let holders = try await HolderReport(of: invocation[topHolder], configuration, limit: limit)
+            try printer.print(holders)
+            for failure in holders.failures { report(failure) }
+            if holders.isKnown { return }
+            throw Exit(.error, nil)
+        }
         var request = PrefixesRequest()
         request.prefix = Data(invocation.arguments.first ?? [])
         request.depth = UInt32(clamping: invocation[topDepth])
@@ -38,11 +55,11 @@ extension Etcdctl {
             own.endpoints = [endpoint]
             return try Client(own)
         }
-        let limit = invocation[topLimit] == 0 ? .max : Int(invocation[topLimit])
         let isLive = printer.output.isTerminal && printer.format != .json && !invocation[topOnce]
         var isFirst = true
         while true {
-            let top = await TopReport(asking: clients, request, limit: limit)
+            let top = await TopReport(
+                asking: clients, invocation[topConnections] ? nil : request, limit: limit)
             if isFirst, top.members.isEmpty { throw Exit(.error, top.failures.joined(separator: "\n")) }
             if isLive { printer.output.clearScreen() }
             try printer.print(top)

@@ -49,9 +49,13 @@ struct HistoryPrinter {
 
     private mutating func flush() throws {
         let known = try times.times(of: Set(batch.map(\.kv.modRevision)), cluster: cluster)
-        for change in batch {
+        for (change, author) in zip(batch, try times.authors(of: batch)) {
             let time = known[change.kv.modRevision]?.description
-            if printer.format == .json { writeJSON(change, time) } else { writeText(change, time) }
+            if printer.format == .json {
+                writeJSON(change, time, author)
+            } else {
+                writeText(change, time, author)
+            }
             if time == nil { untimedCount += 1 }
         }
         count += batch.count
@@ -59,20 +63,21 @@ struct HistoryPrinter {
         printer.output.flush()
     }
 
-    private func writeJSON(_ change: Event, _ time: String?) {
+    private func writeJSON(_ change: Event, _ time: String?, _ author: String?) {
         printer.output.jsonLine { json in
             json.number("revision", change.kv.modRevision)
             json.text("time", omitEmpty: time ?? "")
+            json.text("author", omitEmpty: author ?? "")
             json.text("action", change.verb)
             json.pair("kv", change.kv)
         }
     }
 
-    private mutating func writeText(_ change: Event, _ time: String?) {
+    private mutating func writeText(_ change: Event, _ time: String?, _ author: String?) {
         let pair = change.kv
         let columns = [
             "\(pair.modRevision)", times.isEmpty ? nil : time ?? "-", change.verb, printer.word(pair.key),
-            pair.lease == 0 ? nil : "(lease \(leaseText(pair.lease)))",
+            pair.lease == 0 ? nil : "(lease \(leaseText(pair.lease)))", author.map { "by " + $0 },
         ]
         printer.line(columns.compactMap(\.self).joined(separator: "  "))
         guard showsDifferences else { return }

@@ -16,12 +16,13 @@ extension Printer {
             json.endObject()
             return output.write(json.bytes + [0x0a])
         }
-        var (counts, unlisted) = ([Step.Action: Int](), 0)
+        var (counts, spared, unlisted) = ([Step.Action: Int](), [String: Int](), 0)
         let next = plan.steps()
         while let step = try next() {
             counts[step.action, default: 0] += 1
+            if !step.action.writes { spared[step.verb, default: 0] += 1 }
             if limit == 0 || counts[step.action, default: 0] <= limit {
-                line(text(of: step))
+                line(text(of: step, isImport: plan.toRevision == nil))
                 for detail in details(of: step) { line("    " + detail) }
             } else {
                 unlisted += 1
@@ -29,10 +30,12 @@ extension Printer {
         }
         if unlisted > 0 { line("and \(unlisted) more; --limit=0 lists all") }
         var parts = [Step.Action.create, .change, .delete].map { "\(plan.count(of: $0)) to \($0)" }
-        let keptCount = plan.count(of: .keep) + plan.count(of: .leased)
-        if keptCount > 0 { parts.append("\(keptCount) to keep") }
-        if let count = counts[.leaseGone] { parts.append("\(count) to skip") }
-        let moment = "\(plan.toRevision)" + (time.map { " (\($0))" } ?? "")
+        parts += spared.sorted { $0.key < $1.key }.map { "\($0.value) to \($0.key)" }
+        guard let toRevision = plan.toRevision else {
+            parts.append("\(plan.sameCount) unchanged")
+            return line("at revision \(plan.seenRevision): \(parts.joined(separator: ", "))")
+        }
+        let moment = "\(toRevision)" + (time.map { " (\($0))" } ?? "")
         line("from revision \(plan.seenRevision) back to \(moment): \(parts.joined(separator: ", "))")
     }
 
@@ -58,12 +61,23 @@ extension Printer {
         return [old.map { "- " + $0 }, new.map { "+ " + $0 }].compactMap(\.self)
     }
 
-    private func text(of step: Step) -> String {
-        switch step.action {
-        case .create, .change, .delete: "\(step.action)  \(word(step.key))"
-        case .keep: "keep    \(word(step.key))  (written since)"
-        case .leased: "keep    \(word(step.key))  (its lease \(leaseText(step.lease)) is alive)"
-        case .leaseGone: "skip    \(word(step.key))  (its lease \(leaseText(step.lease)) is gone)"
-        }
+    private func text(of step: Step, isImport: Bool) -> String {
+        let lease = "lease \(leaseText(step.lease))"
+        let reason: String? =
+            switch step.action {
+            case .create, .change, .delete: nil
+            case .keep: step.exists ? "written since" : "stays deleted: another revision has deleted it"
+            case .leased: (step.exists ? "" : "stays deleted: ") + "its \(lease) is alive"
+            case .leaseGone: isImport ? "it has \(lease) in the file" : "its \(lease) is gone"
+            }
+        return step.verb + (step.action.writes ? "  " : "    ") + word(step.key)
+            + (reason.map { "  (\($0))" } ?? "")
+    }
+}
+
+extension Step {
+    /// Only a key that exists can be kept.
+    fileprivate var verb: String {
+        action.writes ? "\(action)" : exists && action != .leaseGone ? "keep" : "skip"
     }
 }

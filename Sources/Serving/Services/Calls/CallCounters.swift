@@ -38,6 +38,7 @@ struct CallCounters {
     var open = OpenCounts()
     /// The busiest clients, and what is used of the loop's memory budget, at the moment of publishing.
     var busiest: [ClientReport] = []
+    var connections: (listed: [ConnectionReport], count: Int) = ([], 0)
     var inflightBytes = 0
 }
 

@@ -1,8 +1,8 @@
 import MVCC
 import Net
 
-/// Finds the prefixes whose keys take the most bytes. It reads the index only, page by page at the present
-/// revision, and holds one page and the rows of the answer.
+/// Finds the prefixes whose keys take the most bytes, now and in their history. It reads the index only, and
+/// holds one page of it and the rows of the answer.
 package struct PrefixCensus {
     /// The keys that begin with `prefix`, including those that longer prefixes count.
     package struct Row: Equatable, Sendable {
@@ -11,56 +11,52 @@ package struct PrefixCensus {
         var bytes: Int64 = 0
         /// The sum of their versions.
         var writes: Int64 = 0
+        var historyBytes: Int64 = 0
+
+        fileprivate var allBytes: Int64 { bytes + historyBytes }
+    }
+
+    package struct Question: Equatable, Sendable {
+        var prefix: [UInt8]
+        /// The number of levels below it.
+        var depth: Int
+        /// Only these keys count. They are in ascending order.
+        var ranges: [KeyRange] = [.all]
     }
 
     /// The number of rows of an answer; the largest ones are kept.
     static let rowsMax = 256
     /// A slash that is further behind the prefix of the request ends no level.
     private static let levelsBytesMax = 256
-    private static let pageKeys = 4096
     /// An answer is given again until this many times as long as its walk has passed. So whoever asks again
     /// and again gets a small part of one processor.
     private static let restFactor = 20
 
-    private var last: (depth: Int, revision: Int64, freshUntil: MonotonicTime, rows: [Row])?
+    private var last: (question: Question, stamp: [Int64], freshUntil: MonotonicTime, rows: [Row])?
 
     package init() {}
 
-    /// Returns the row of `prefix`, then the largest ones up to `depth` levels below it.
-    package mutating func rows(
-        of reader: KeyspaceReader, below prefix: [UInt8], depth: Int
-    ) throws(MVCCError) -> [Row] {
-        let (began, revision) = (MonotonicTime.now(), reader.currentRevision)
-        if let last, last.rows.first?.prefix == prefix, last.depth == depth,
-            last.revision == revision || began < last.freshUntil
-        {
+    /// Returns the row of the prefix, then the largest ones below it.
+    package mutating func rows(of keyspace: Keyspace, _ question: Question) -> [Row] {
+        let (began, stamp) = (MonotonicTime.now(), keyspace.indexStamp)
+        if let last, last.question == question, last.stamp == stamp || began < last.freshUntil {
             return last.rows
         }
-        let rows = try Self.walk(reader, prefix, depth)
-        let ended = MonotonicTime.now()
-        last = (depth, revision, ended + (ended - began) * Self.restFactor, rows)
-        return rows
-    }
-
-    private static func walk(_ reader: KeyspaceReader, _ prefix: [UInt8], _ depth: Int) throws(MVCCError)
-        -> [Row]
-    {
-        var options = SelectionOptions()
-        (options.limit, options.wantsKeys) = (pageKeys, true)
-        (options.wantsTotal, options.wantsRecords) = (false, false)
-        var tally = Tally(depth: depth, open: [Row(prefix: prefix)])
-        var start = prefix.isEmpty ? [0] : prefix
-        while true {
-            let page = try reader.select(KeyRange(key: start, rangeEnd: [0]), options: options)
-            defer { page.release() }
-            for place in 0..<page.matches.count {
-                let key = page.key(place)
-                guard key.starts(with: prefix) else { return tally.finish() }
-                tally.add(key, page.matches[place])
+        let prefix = question.prefix
+        var tally = Tally(depth: question.depth, open: [Row(prefix: prefix)])
+        for range in question.ranges {
+            keyspace.forEachSize(from: prefix.lexicographicallyPrecedes(range.start) ? range.start : prefix) {
+                size in
+                let key = size.key
+                // The span does not outlive the key.
+                guard key.starts(with: prefix), unsafe range.contains(key.span.bytes) else { return false }
+                tally.add(size)
+                return true
             }
-            guard page.matches.count == pageKeys else { return tally.finish() }
-            start = page.key(pageKeys - 1) + [0]
         }
+        let (rows, ended) = (tally.finish(), MonotonicTime.now())
+        last = (question, stamp, ended + (ended - began) * Self.restFactor, rows)
+        return rows
     }
 
     /// Keys come in their order, so those of a prefix follow each other.
@@ -70,7 +66,8 @@ package struct PrefixCensus {
         var open: [Row]
         var closed: [Row] = []
 
-        mutating func add(_ key: [UInt8], _ match: Match) {
+        mutating func add(_ size: KeySize) {
+            let key = size.key
             while !key.starts(with: open[open.count - 1].prefix) { close() }
             let end = min(key.count, open[0].prefix.count + PrefixCensus.levelsBytesMax)
             // A level has at least one byte before its slash, so the slash that begins a key ends none.
@@ -80,9 +77,10 @@ package struct PrefixCensus {
                 open.append(Row(prefix: Array(key[...slash])))
             }
             for level in open.indices {
-                open[level].keys += 1
-                open[level].bytes += Int64(match.size)
-                open[level].writes += match.version
+                open[level].keys += size.version > 0 ? 1 : 0
+                open[level].bytes += size.bytes
+                open[level].writes += size.version
+                open[level].historyBytes += size.historyBytes
             }
         }
 
@@ -93,7 +91,7 @@ package struct PrefixCensus {
 
         /// Of rows of equal size a prefix comes before the longer ones that it contains.
         private mutating func keepLargest() {
-            closed.sort { ($1.bytes, $0.prefix.count) < ($0.bytes, $1.prefix.count) }
+            closed.sort { ($1.allBytes, $0.prefix.count) < ($0.allBytes, $1.prefix.count) }
             closed.removeLast(max(0, closed.count - PrefixCensus.rowsMax))
         }
 

@@ -103,6 +103,10 @@ final class QueueCall: LastingCall {
         case (_, .failure(let error)): failed(GRPCStatus(error))
         case (.granting, .leaseGrant(_, let id, _)):
             lease = id
+            if let asker {
+                service.context.lessor.note(
+                    service.leases.holder(of: asker), of: id, at: service.context.leaseTime)
+            }
             join()
         case (_, .deferred(let answer)):
             do throws(MVCCError) { try wroteKey(answer) } catch {

@@ -27,6 +27,8 @@ final class KeepAliveStream: GRPCHandler {
     /// The service holds this stream only until it ends. An unowned reference would be counted at each use.
     private let service: LeaseService
     let call: GRPCCall
+    /// It is found at the first response, when this member knows the token.
+    private(set) lazy var holder = service.holder(of: call)
     private var watchdog: LeaderWatchdog?
     private var waiting: [Request] = []
     /// When the front request times out. Its wait for those before it does not count.
@@ -67,7 +69,7 @@ final class KeepAliveStream: GRPCHandler {
             service.responder.counters.keepAliveStreamFailures += 1
             return end(.malformedStreamMessage)
         }
-        if waiting.isEmpty, service.renewAtOnce(request.first, for: call) { return }
+        if waiting.isEmpty, service.renewAtOnce(request.first, for: self) { return }
         if waiting.isEmpty { deadline = service.requests.deadline }
         waiting.append(
             Request(
@@ -171,7 +173,7 @@ final class KeepAliveStream: GRPCHandler {
     private func answer(_ request: Request, ttl: Int64) {
         resetProposed = nil
         deadline = service.requests.deadline
-        service.answerRenewal(of: request.lease, ttl: ttl, revision: request.revision, to: call)
+        service.answerRenewal(of: request.lease, ttl: ttl, revision: request.revision, to: self)
     }
 
     private func forward(_ lease: Int64) {

@@ -22,6 +22,8 @@ final class LeaseService {
     private var appliedAtTick = LogIndex(0)
     /// Saves a system call for each grant. The id of a lease is no secret: etcd counts them up.
     private var ids = SeededGenerator(seed: .random(in: .min ... .max))
+    /// Leases that one client grants in a row share this.
+    private var lastHolder: LeaseHolder?
 
     init(
         _ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests, _ access: Access
@@ -54,10 +56,22 @@ final class LeaseService {
     }
 
     func respondLeaseGrant(_ call: GRPCCall, revision: Int64, id: Int64, ttl: Int64) {
+        context.lessor.note(holder(of: call), of: id, at: context.leaseTime)
         var message = responder.responses.begin(revision: revision)
         message.appendField(LeaseGrantResponse.Field.id, id)
         message.appendField(LeaseGrantResponse.Field.ttl, ttl)
         responder.respond(call, .leaseGrant, message)
+    }
+
+    func holder(of call: GRPCCall) -> LeaseHolder {
+        let user = context.auth.isEnabled ? (try? access.identity(of: call).user) ?? [] : []
+        let (certificate, remote) = (call.peerCommonName ?? [], call.account?.remote ?? call.peer)
+        if let last = lastHolder, last.remote == remote, last.user == user, last.certificate == certificate {
+            return last
+        }
+        let holder = LeaseHolder(user: user, certificate: certificate, remote: remote)
+        lastHolder = holder
+        return holder
     }
 
     func leaseRevoke(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
@@ -71,21 +85,22 @@ final class LeaseService {
 
     /// Renews and answers if no permission has to be checked and this member is known to lead. Returns false
     /// if the request has to go through the queue of its stream.
-    func renewAtOnce(_ lease: Int64, for call: GRPCCall) -> Bool {
+    func renewAtOnce(_ lease: Int64, for stream: KeepAliveStream) -> Bool {
         if context.auth.isEnabled { return false }
         guard context.engine.decidesAlone || requests.isCertainToLead else { return false }
         let revision = context.keyspace.currentRevision
         guard case .renewed(let ttl) = renew(lease) else { return false }
         responder.counters.leasesRenewed += 1
-        answerRenewal(of: lease, ttl: ttl, revision: revision, to: call)
+        answerRenewal(of: lease, ttl: ttl, revision: revision, to: stream)
         return true
     }
 
-    func answerRenewal(of lease: Int64, ttl: Int64, revision: Int64, to call: GRPCCall) {
+    func answerRenewal(of lease: Int64, ttl: Int64, revision: Int64, to stream: KeepAliveStream) {
+        context.lessor.note(stream.holder, of: lease, at: context.leaseTime)
         var message = responder.responses.begin(revision: revision)
         message.appendField(LeaseKeepAliveResponse.Field.id, lease)
         message.appendField(LeaseKeepAliveResponse.Field.ttl, ttl)
-        responder.send(call, .leaseKeepAlive, message)
+        responder.send(stream.call, .leaseKeepAlive, message)
     }
 
     /// Proposes a LeaseCheckpointRequest. It must not be forwarded to another leader, which may have renewed

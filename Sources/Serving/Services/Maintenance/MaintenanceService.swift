@@ -72,13 +72,6 @@ final class MaintenanceService {
         ) { [self] in perform(.snapshot, for: call, .snapshot) }
     }
 
-    func prefixes(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
-        guard let request = try? PrefixesRequest(serializedBytes: bytes.copied()) else {
-            return responder.finish(call, .prefixes, .malformedRequest)
-        }
-        perform(.prefixes(below: Array(request.prefix), depth: Int(request.depth)), for: call, .prefixes)
-    }
-
     /// Whether no call waits for the maintenance thread.
     /// Backups are left out, because they may wait behind one that its client does not read.
     var isIdle: Bool { operations.values.allSatisfy { $0.1 == .snapshot } }

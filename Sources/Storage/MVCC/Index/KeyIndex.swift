@@ -308,6 +308,33 @@ final class KeyIndex {
         }
     }
 
+    /// Returns what the keys from `start` on take, deleted ones too, for about as long as `workMax` short
+    /// keys take. It is empty if no key is left.
+    func sizes(from start: [UInt8], workMax: Int) -> [KeySize] {
+        var (sizes, work) = ([KeySize](), 0)
+        var cursor = unsafe start.withUnsafeBytes { unsafe TreeCursor(tree, from: $0) }
+        while work < workMax, let (page, range) = cursor.nextLeaf() {
+            for index in range where work < workMax {
+                let payload = page.payload(index)
+                var size = KeySize()
+                page.appendKey(index, to: &size.key)
+                if payload.isTombstone {
+                    size.historyBytes = Int64(payload.size)
+                } else {
+                    (size.bytes, size.version) = (Int64(payload.size), current(payload).version)
+                }
+                if payload.isExtended {
+                    let older = histories[payload.link].older
+                    for change in older { size.historyBytes += Int64(change.size) }
+                    work += older.count / 16
+                }
+                work += 1 + size.key.count / 256
+                sizes.append(size)
+            }
+        }
+        return sizes
+    }
+
     /// Ends the process when the tree and the histories contradict themselves or each other.
     func checkInvariants() {
         tree.checkInvariants()

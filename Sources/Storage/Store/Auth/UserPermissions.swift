@@ -28,6 +28,11 @@ package struct UserPermissions: Sendable, Equatable {
         [readable, writable].contains { $0.intervals.last.map { $0.end == nil } ?? false }
     }
 
+    /// The keys that the user may read, in ascending order.
+    package var readableRanges: [KeyRange] {
+        isRoot ? [.all] : readable.intervals.map { KeyRange(key: $0.start, rangeEnd: $0.end ?? [0]) }
+    }
+
     /// Throws `permissionDenied` unless every key of the range may be accessed so.
     package func check(_ access: Access, _ key: [UInt8], _ rangeEnd: [UInt8] = []) throws(StoreError) {
         if isRoot { return }

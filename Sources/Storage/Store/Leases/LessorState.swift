@@ -12,6 +12,14 @@ struct LeaseState {
     var queuedExpiry: Duration?
     /// When the entry of the checkpoint queue that holds for this lease falls due.
     var queuedCheckpoint: Duration?
+    var holder: LeaseHolder?
+    /// When `holder` was last heard of, in milliseconds.
+    var heldAt: Int64 = 0
+
+    mutating func hold(by holder: LeaseHolder, at now: Duration) {
+        let (seconds, attoseconds) = now.components
+        (self.holder, heldAt) = (holder, seconds * 1000 + attoseconds / 1_000_000_000_000_000)
+    }
 
     /// What is left after a leader change: the checkpointed rest, else everything.
     var effectiveTTL: Int64 { remainingTTL > 0 ? remainingTTL : fullTTL }

@@ -825,12 +825,56 @@ extension WatchResponse {
         package static let events = 11
     }
 }
+extension ClientsRequest {
+    package enum Field {
+        package static let withConnections = 1
+        package static let withLeases = 2
+        package static let holdersOf = 3
+    }
+}
 extension ClientsResponse {
     package enum Field {
         package static let clients = 1
         package static let inflightBytes = 2
         package static let inflightBytesMax = 3
         package static let damagedKeys = 4
+        package static let connections = 5
+        package static let connectionCount = 6
+        package static let leaseOwners = 7
+        package static let leases = 8
+        package static let holders = 9
+    }
+}
+extension CallerRow {
+    package enum Field {
+        package static let user = 1
+        package static let certificate = 2
+        package static let remote = 3
+    }
+}
+extension ConnectionRow {
+    package enum Field {
+        package static let caller = 1
+        package static let issuer = 2
+        package static let expiry = 3
+        package static let refusal = 4
+        package static let formerAuthority = 5
+        package static let calls = 6
+        package static let watches = 7
+    }
+}
+extension LeaseOwnerRow {
+    package enum Field {
+        package static let caller = 1
+        package static let leases = 2
+        package static let keyless = 3
+    }
+}
+extension HolderRow {
+    package enum Field {
+        package static let lease = 1
+        package static let caller = 2
+        package static let secondsAgo = 3
     }
 }
 extension DamagedKeyRow {
@@ -878,5 +922,6 @@ extension PrefixRow {
         package static let keys = 2
         package static let bytes = 3
         package static let writes = 4
+        package static let historyBytes = 5
     }
 }

@@ -511,19 +511,27 @@ extension Schema {
             Field(11, "events", .message(125), isRepeated: true),
         ]),
         Message("swiftetcd.ClientsRequest", [
+            Field(1, "with_connections", .bool),
+            Field(2, "with_leases", .bool),
+            Field(3, "holders_of", .int64, isRepeated: true),
         ]),
         Message("swiftetcd.ClientsResponse", [
             Field(1, "clients", .message(126), isRepeated: true),
             Field(2, "inflight_bytes", .int64),
             Field(3, "inflight_bytes_max", .int64),
             Field(4, "damaged_keys", .message(127), isRepeated: true),
+            Field(5, "connections", .message(128), isRepeated: true),
+            Field(6, "connection_count", .int64),
+            Field(7, "lease_owners", .message(129), isRepeated: true),
+            Field(8, "leases", .message(129)),
+            Field(9, "holders", .message(130), isRepeated: true),
         ]),
         Message("swiftetcd.PrefixesRequest", [
             Field(1, "prefix", .bytes),
             Field(2, "depth", .uint32),
         ]),
         Message("swiftetcd.PrefixesResponse", [
-            Field(1, "prefixes", .message(128), isRepeated: true),
+            Field(1, "prefixes", .message(131), isRepeated: true),
         ]),
         Message("etcdserverpb.RequestHeader", [
             Field(1, "ID", .uint64),
@@ -531,7 +539,7 @@ extension Schema {
             Field(3, "auth_revision", .uint64),
         ]),
         Message("etcdserverpb.LeaseCheckpointRequest", [
-            Field(1, "checkpoints", .message(129), isRepeated: true),
+            Field(1, "checkpoints", .message(132), isRepeated: true),
         ]),
         Message("etcdserverpb.InternalAuthenticateRequest", [
             Field(1, "name", .string),
@@ -543,7 +551,7 @@ extension Schema {
         ]),
         Message("membershippb.ClusterMemberAttrSetRequest", [
             Field(1, "member_ID", .uint64),
-            Field(2, "member_attributes", .message(130)),
+            Field(2, "member_attributes", .message(133)),
         ]),
         Message("membershippb.DowngradeInfoSetRequest", [
             Field(1, "enabled", .bool),
@@ -648,19 +656,39 @@ extension Schema {
             Field(4, "connections", .int64),
             Field(5, "watches", .int64),
             Field(6, "inflight_bytes", .int64),
-            Field(7, "per_second", .message(131)),
-            Field(8, "total", .message(131)),
+            Field(7, "per_second", .message(134)),
+            Field(8, "total", .message(134)),
         ]),
         Message("swiftetcd.DamagedKeyRow", [
             Field(1, "key", .bytes),
             Field(2, "revision", .int64),
             Field(3, "is_present", .bool),
         ]),
+        Message("swiftetcd.ConnectionRow", [
+            Field(1, "caller", .message(135)),
+            Field(2, "issuer", .string),
+            Field(3, "expiry", .int64),
+            Field(4, "refusal", .string),
+            Field(5, "former_authority", .string),
+            Field(6, "calls", .int64),
+            Field(7, "watches", .int64),
+        ]),
+        Message("swiftetcd.LeaseOwnerRow", [
+            Field(1, "caller", .message(135)),
+            Field(2, "leases", .int64),
+            Field(3, "keyless", .int64),
+        ]),
+        Message("swiftetcd.HolderRow", [
+            Field(1, "lease", .int64),
+            Field(2, "caller", .message(135)),
+            Field(3, "seconds_ago", .double),
+        ]),
         Message("swiftetcd.PrefixRow", [
             Field(1, "prefix", .bytes),
             Field(2, "keys", .int64),
             Field(3, "bytes", .int64),
             Field(4, "writes", .int64),
+            Field(5, "history_bytes", .int64),
         ]),
         Message("etcdserverpb.LeaseCheckpoint", [
             Field(1, "ID", .int64),
@@ -676,6 +704,11 @@ extension Schema {
             Field(3, "received_bytes", .double),
             Field(4, "sent_bytes", .double),
             Field(5, "refusals", .double),
+        ]),
+        Message("swiftetcd.CallerRow", [
+            Field(1, "user", .bytes),
+            Field(2, "certificate", .bytes),
+            Field(3, "remote", .string),
         ]),
     ]
 

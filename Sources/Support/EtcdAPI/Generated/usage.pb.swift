@@ -27,10 +27,20 @@ fileprivate nonisolated struct _GeneratedWithProtocGenSwiftVersion: SwiftProtobu
   typealias Version = _2
 }
 
+/// A user without the role root gets its own rows, and what concerns keys that it may read.
 package nonisolated struct ClientsRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
+
+  /// Fills `connections` and `connection_count`.
+  package var withConnections: Bool = false
+
+  /// Fills `lease_owners` and `leases`. It takes a walk over all leases.
+  package var withLeases: Bool = false
+
+  /// The leases, 1024 at most, for which `holders` is filled.
+  package var holdersOf: [Int64] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -53,9 +63,138 @@ package nonisolated struct ClientsResponse: Sendable {
   /// The records of the database that are known to be damaged, the oldest first.
   package var damagedKeys: [DamagedKeyRow] = []
 
+  /// At most 1024 of each event loop, among them those with a doubtful certificate.
+  package var connections: [ConnectionRow] = []
+
+  package var connectionCount: Int64 = 0
+
+  /// By the client that has last granted or renewed them at this member, the 256 with most first.
+  package var leaseOwners: [LeaseOwnerRow] = []
+
+  /// Those of the whole cluster, without a caller.
+  package var leases: LeaseOwnerRow {
+    get {_leases ?? LeaseOwnerRow()}
+    set {_leases = newValue}
+  }
+  /// Returns true if `leases` has been explicitly set.
+  package var hasLeases: Bool {self._leases != nil}
+  /// Clears the value of `leases`. Subsequent reads from it will return its default value.
+  package mutating func clearLeases() {self._leases = nil}
+
+  /// A lease that was neither granted nor renewed at this member since its start is left out.
+  package var holders: [HolderRow] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _leases: LeaseOwnerRow? = nil
+}
+
+package nonisolated struct CallerRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var user: Data = Data()
+
+  /// The common name.
+  package var certificate: Data = Data()
+
+  /// The address, with the port if it is that of one connection.
+  package var remote: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct ConnectionRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The user is the last one that has called on it.
+  package var caller: CallerRow {
+    get {_caller ?? CallerRow()}
+    set {_caller = newValue}
+  }
+  /// Returns true if `caller` has been explicitly set.
+  package var hasCaller: Bool {self._caller != nil}
+  /// Clears the value of `caller`. Subsequent reads from it will return its default value.
+  package mutating func clearCaller() {self._caller = nil}
+
+  package var issuer: String = String()
+
+  /// When the certificate expires, in seconds since 1970; 0 without one.
+  package var expiry: Int64 = 0
+
+  /// Why the member would refuse the certificate now, although it has not expired.
+  package var refusal: String = String()
+
+  /// The authority of the certificate that the member has shown, if it has one of another authority now.
+  package var formerAuthority: String = String()
+
+  package var calls: Int64 = 0
+
+  package var watches: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _caller: CallerRow? = nil
+}
+
+package nonisolated struct LeaseOwnerRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var caller: CallerRow {
+    get {_caller ?? CallerRow()}
+    set {_caller = newValue}
+  }
+  /// Returns true if `caller` has been explicitly set.
+  package var hasCaller: Bool {self._caller != nil}
+  /// Clears the value of `caller`. Subsequent reads from it will return its default value.
+  package mutating func clearCaller() {self._caller = nil}
+
+  package var leases: Int64 = 0
+
+  /// Those of them that have no keys.
+  package var keyless: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _caller: CallerRow? = nil
+}
+
+package nonisolated struct HolderRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var lease: Int64 = 0
+
+  package var caller: CallerRow {
+    get {_caller ?? CallerRow()}
+    set {_caller = newValue}
+  }
+  /// Returns true if `caller` has been explicitly set.
+  package var hasCaller: Bool {self._caller != nil}
+  /// Clears the value of `caller`. Subsequent reads from it will return its default value.
+  package mutating func clearCaller() {self._caller = nil}
+
+  package var secondsAgo: Double = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _caller: CallerRow? = nil
 }
 
 package nonisolated struct DamagedKeyRow: Sendable {
@@ -166,7 +305,7 @@ package nonisolated struct PrefixesResponse: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// The prefix of the request, then the largest ones below it.
+  /// The prefix of the request, then the largest ones below it, counting their history.
   package var prefixes: [PrefixRow] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -189,6 +328,9 @@ package nonisolated struct PrefixRow: Sendable {
   /// The sum of the versions of these keys.
   package var writes: Int64 = 0
 
+  /// Of older revisions and deleted keys, which a compaction would free.
+  package var historyBytes: Int64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -200,18 +342,39 @@ fileprivate nonisolated let _protobuf_package = "swiftetcd"
 
 nonisolated extension ClientsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ClientsRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}with_connections\0\u{3}with_leases\0\u{3}holders_of\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    // Load everything into unknown fields
-    while try decoder.nextFieldNumber() != nil {}
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.withConnections) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.withLeases) }()
+      case 3: try { try decoder.decodeRepeatedInt64Field(value: &self.holdersOf) }()
+      default: break
+      }
+    }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.withConnections != false {
+      try visitor.visitSingularBoolField(value: self.withConnections, fieldNumber: 1)
+    }
+    if self.withLeases != false {
+      try visitor.visitSingularBoolField(value: self.withLeases, fieldNumber: 2)
+    }
+    if !self.holdersOf.isEmpty {
+      try visitor.visitPackedInt64Field(value: self.holdersOf, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: ClientsRequest, rhs: ClientsRequest) -> Bool {
+    if lhs.withConnections != rhs.withConnections {return false}
+    if lhs.withLeases != rhs.withLeases {return false}
+    if lhs.holdersOf != rhs.holdersOf {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -219,7 +382,7 @@ nonisolated extension ClientsRequest: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ClientsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ClientsResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}clients\0\u{3}inflight_bytes\0\u{3}inflight_bytes_max\0\u{3}damaged_keys\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}clients\0\u{3}inflight_bytes\0\u{3}inflight_bytes_max\0\u{3}damaged_keys\0\u{1}connections\0\u{3}connection_count\0\u{3}lease_owners\0\u{1}leases\0\u{1}holders\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -231,12 +394,21 @@ nonisolated extension ClientsResponse: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 2: try { try decoder.decodeSingularInt64Field(value: &self.inflightBytes) }()
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.inflightBytesMax) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.damagedKeys) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.connections) }()
+      case 6: try { try decoder.decodeSingularInt64Field(value: &self.connectionCount) }()
+      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.leaseOwners) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._leases) }()
+      case 9: try { try decoder.decodeRepeatedMessageField(value: &self.holders) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.clients.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.clients, fieldNumber: 1)
     }
@@ -249,6 +421,21 @@ nonisolated extension ClientsResponse: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if !self.damagedKeys.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.damagedKeys, fieldNumber: 4)
     }
+    if !self.connections.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.connections, fieldNumber: 5)
+    }
+    if self.connectionCount != 0 {
+      try visitor.visitSingularInt64Field(value: self.connectionCount, fieldNumber: 6)
+    }
+    if !self.leaseOwners.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.leaseOwners, fieldNumber: 7)
+    }
+    try { if let v = self._leases {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    } }()
+    if !self.holders.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.holders, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -257,6 +444,203 @@ nonisolated extension ClientsResponse: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.inflightBytes != rhs.inflightBytes {return false}
     if lhs.inflightBytesMax != rhs.inflightBytesMax {return false}
     if lhs.damagedKeys != rhs.damagedKeys {return false}
+    if lhs.connections != rhs.connections {return false}
+    if lhs.connectionCount != rhs.connectionCount {return false}
+    if lhs.leaseOwners != rhs.leaseOwners {return false}
+    if lhs._leases != rhs._leases {return false}
+    if lhs.holders != rhs.holders {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension CallerRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CallerRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}certificate\0\u{1}remote\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.user) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.certificate) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.remote) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.user.isEmpty {
+      try visitor.visitSingularBytesField(value: self.user, fieldNumber: 1)
+    }
+    if !self.certificate.isEmpty {
+      try visitor.visitSingularBytesField(value: self.certificate, fieldNumber: 2)
+    }
+    if !self.remote.isEmpty {
+      try visitor.visitSingularStringField(value: self.remote, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: CallerRow, rhs: CallerRow) -> Bool {
+    if lhs.user != rhs.user {return false}
+    if lhs.certificate != rhs.certificate {return false}
+    if lhs.remote != rhs.remote {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ConnectionRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ConnectionRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}caller\0\u{1}issuer\0\u{1}expiry\0\u{1}refusal\0\u{3}former_authority\0\u{1}calls\0\u{1}watches\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._caller) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.issuer) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.expiry) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.refusal) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.formerAuthority) }()
+      case 6: try { try decoder.decodeSingularInt64Field(value: &self.calls) }()
+      case 7: try { try decoder.decodeSingularInt64Field(value: &self.watches) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._caller {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.issuer.isEmpty {
+      try visitor.visitSingularStringField(value: self.issuer, fieldNumber: 2)
+    }
+    if self.expiry != 0 {
+      try visitor.visitSingularInt64Field(value: self.expiry, fieldNumber: 3)
+    }
+    if !self.refusal.isEmpty {
+      try visitor.visitSingularStringField(value: self.refusal, fieldNumber: 4)
+    }
+    if !self.formerAuthority.isEmpty {
+      try visitor.visitSingularStringField(value: self.formerAuthority, fieldNumber: 5)
+    }
+    if self.calls != 0 {
+      try visitor.visitSingularInt64Field(value: self.calls, fieldNumber: 6)
+    }
+    if self.watches != 0 {
+      try visitor.visitSingularInt64Field(value: self.watches, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ConnectionRow, rhs: ConnectionRow) -> Bool {
+    if lhs._caller != rhs._caller {return false}
+    if lhs.issuer != rhs.issuer {return false}
+    if lhs.expiry != rhs.expiry {return false}
+    if lhs.refusal != rhs.refusal {return false}
+    if lhs.formerAuthority != rhs.formerAuthority {return false}
+    if lhs.calls != rhs.calls {return false}
+    if lhs.watches != rhs.watches {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension LeaseOwnerRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".LeaseOwnerRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}caller\0\u{1}leases\0\u{1}keyless\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._caller) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.leases) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.keyless) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._caller {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.leases != 0 {
+      try visitor.visitSingularInt64Field(value: self.leases, fieldNumber: 2)
+    }
+    if self.keyless != 0 {
+      try visitor.visitSingularInt64Field(value: self.keyless, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: LeaseOwnerRow, rhs: LeaseOwnerRow) -> Bool {
+    if lhs._caller != rhs._caller {return false}
+    if lhs.leases != rhs.leases {return false}
+    if lhs.keyless != rhs.keyless {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension HolderRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".HolderRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}lease\0\u{1}caller\0\u{3}seconds_ago\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.lease) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._caller) }()
+      case 3: try { try decoder.decodeSingularDoubleField(value: &self.secondsAgo) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.lease != 0 {
+      try visitor.visitSingularInt64Field(value: self.lease, fieldNumber: 1)
+    }
+    try { if let v = self._caller {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.secondsAgo.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.secondsAgo, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: HolderRow, rhs: HolderRow) -> Bool {
+    if lhs.lease != rhs.lease {return false}
+    if lhs._caller != rhs._caller {return false}
+    if lhs.secondsAgo != rhs.secondsAgo {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -488,7 +872,7 @@ nonisolated extension PrefixesResponse: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension PrefixRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PrefixRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}prefix\0\u{1}keys\0\u{1}bytes\0\u{1}writes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}prefix\0\u{1}keys\0\u{1}bytes\0\u{1}writes\0\u{3}history_bytes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -500,6 +884,7 @@ nonisolated extension PrefixRow: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       case 2: try { try decoder.decodeSingularInt64Field(value: &self.keys) }()
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.bytes) }()
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.writes) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.historyBytes) }()
       default: break
       }
     }
@@ -518,6 +903,9 @@ nonisolated extension PrefixRow: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if self.writes != 0 {
       try visitor.visitSingularInt64Field(value: self.writes, fieldNumber: 4)
     }
+    if self.historyBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.historyBytes, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -526,6 +914,7 @@ nonisolated extension PrefixRow: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if lhs.keys != rhs.keys {return false}
     if lhs.bytes != rhs.bytes {return false}
     if lhs.writes != rhs.writes {return false}
+    if lhs.historyBytes != rhs.historyBytes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

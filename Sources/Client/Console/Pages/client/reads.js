@@ -18,7 +18,7 @@ import { session } from "./session.js";
  * @property {boolean} [isHidden] The value is a Secret, and the user has not asked for its data.
  */
 /** @typedef {{name: Bytes, keys?: number}} Entry A key, or with `keys` a prefix. */
-/** @typedef {{bytes: number, writes: number}} Usage */
+/** @typedef {{bytes: number, writes: number, history: number}} Usage */
 
 /** The keys that one request of a listing asks for. */
 const batchKeys = 101;
@@ -143,12 +143,12 @@ let serverMeasures = true;
 
 /** Whether prefixes get a size. etcd cannot tell it. */
 export function hasSizes() {
-  return serverMeasures && session.login.rights.isRoot;
+  return serverMeasures;
 }
 
 /**
  * What a prefix and the largest ones of the level below it take. The member walks all their keys for that,
- * and only for root.
+ * as far as the user may read them.
  * @param {Bytes} prefix
  * @returns {Promise<Map<Bytes, Usage>>}
  */
@@ -161,9 +161,9 @@ export async function measure(prefix) {
     return { prefixes: [] };
   });
   return new Map(
-    prefixes.map(({ prefix = "", bytes = 0, writes = 0 }) => [
+    prefixes.map(({ prefix = "", bytes = 0, writes = 0, history_bytes = 0 }) => [
       atob(prefix),
-      { bytes: Number(bytes), writes: Number(writes) },
+      { bytes: Number(bytes), writes: Number(writes), history: Number(history_bytes) },
     ]),
   );
 }

@@ -47,22 +47,8 @@ export function mayAdminister() {
  * @param {Pair} [seen]
  */
 export function put(key, value, seen) {
-  return changeKey(key, seen, putOperation({ key, value, seen }));
-}
-
-/**
- * Writes all of them or none.
- * @param {import("./transfer.js").Write[]} batch
- */
-export async function putAll(batch) {
-  const compare = batch.map(({ key, seen }) => unchanged(key, seen));
-  const { succeeded } = await transact({ compare, success: batch.map(putOperation) });
-  if (!succeeded) throw new Error("someone else has changed one of these keys, so the rest was not written");
-}
-
-/** @param {import("./transfer.js").Write} write */
-function putOperation({ key, value, seen }) {
-  return { request_put: { key: btoa(key), value: btoa(value), ignore_lease: Boolean(seen?.lease) } };
+  const request_put = { key: btoa(key), value: btoa(value), ignore_lease: Boolean(seen?.lease) };
+  return changeKey(key, seen, { request_put });
 }
 
 /** @param {Bytes} key @param {Pair | undefined} seen */

@@ -6,7 +6,7 @@ import { h, update } from "../widgets/dom.js";
 import { count, size } from "../widgets/format.js";
 import { card, muted, quotaMeter } from "../widgets/parts.js";
 import { archiveCard } from "./archive.js";
-import { clientsCard } from "./clients.js";
+import { usageCards } from "./clients.js";
 import { Doctor, findingsCard } from "./doctor.js";
 import { maintenanceList } from "./maintenance.js";
 import { membersTable } from "./members.js";
@@ -26,7 +26,7 @@ export function showCluster(parent, signal) {
     card("Members", undefined, members),
     archive,
     h("div", { class: "pair" }, card("Requests", here(), requests), card("Latency", here(), latency)),
-    clientsCard(signal),
+    ...usageCards(signal),
   );
   function render() {
     update(maintenance, maintenanceList());

@@ -79,6 +79,7 @@ function figures(keys, usage) {
   return facts({
     [session.login.rights.isRoot ? "Keys" : "Keys you may read"]: keys === undefined ? "–" : count(keys),
     Size: hasSizes() && (usage ? size(usage.bytes) : "–"),
+    History: hasSizes() && (usage ? size(usage.history) : "–"),
     "Writes to these keys": hasSizes() && (usage ? count(usage.writes) : "–"),
   });
 }

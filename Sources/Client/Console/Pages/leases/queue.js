@@ -2,6 +2,7 @@
 // holds, the others wait. The keys of an election have values.
 
 import { escaped } from "../client/bytes.js";
+import { readHolders } from "../client/holders.js";
 import { hexID } from "../client/member.js";
 import { covers, prefixRange, toWire } from "../client/ranges.js";
 import { read } from "../client/reads.js";
@@ -12,7 +13,11 @@ import { leaseLink } from "../widgets/links.js";
 import { badge, muted, table } from "../widgets/parts.js";
 
 /** @typedef {import("../client/bytes.js").Bytes} Bytes */
-/** @typedef {{kind: "Lock" | "Election", prefix: Bytes, pairs: Pair[], length: number}} Queue */
+/** @typedef {Record<string, string | undefined>} Holders */
+/**
+ * @typedef {{kind: "Lock" | "Election", prefix: Bytes, pairs: Pair[],
+ *   length: number, holders: Holders}} Queue
+ */
 /** @typedef {import("../client/reads.js").Pair} Pair */
 
 const rowsMax = 20;
@@ -28,9 +33,10 @@ export function queuePrefix({ key, lease }) {
 /**
  * Undefined if the prefix is no queue that the user may read.
  * @param {Bytes} prefix
+ * @param {Holders} [known] Spares the question for the holders.
  * @returns {Promise<Queue | undefined>}
  */
-export async function readQueue(prefix) {
+export async function readQueue(prefix, known) {
   const range = prefixRange(prefix);
   if (!prefix.endsWith("/") || !covers(session.login.rights.readable, range)) return undefined;
   // Sorting reads the whole range, so one key has to show first that it is worth it.
@@ -38,14 +44,15 @@ export async function readQueue(prefix) {
   if (!first || queuePrefix(first) !== prefix) return undefined;
   const order = { sort_target: "CREATE", sort_order: "ASCEND" };
   const { pairs, count: length } = await read({ ...toWire(range), ...order, limit: rowsMax });
-  return { kind: pairs.some(({ value }) => value) ? "Election" : "Lock", prefix, pairs, length };
+  const holders = known ?? (await readHolders(pairs.map(({ lease }) => lease)));
+  return { kind: pairs.some(({ value }) => value) ? "Election" : "Lock", prefix, pairs, length, holders };
 }
 
 /** @param {Queue} queue */
-export function queueTable({ kind, pairs, length }) {
+export function queueTable({ kind, pairs, length, holders }) {
   const rows = pairs.map(({ lease, value, created }, place) => [
     place ? badge("Waits") : badge(kind === "Lock" ? "Holds" : "Leads", "good"),
-    lease && leaseLink(lease),
+    h("span", {}, lease && leaseLink(lease), holders[lease] && h("div", {}, muted(holders[lease]))),
     h("code", {}, escaped(value.slice(0, 80))),
     count(created),
   ]);

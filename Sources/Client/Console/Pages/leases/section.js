@@ -1,9 +1,11 @@
 // The section Leases: each with its keys, and the locks and elections in which these stand.
 
 import { call, Refusal } from "../client/gateway.js";
+import { readHolders } from "../client/holders.js";
 import { hexID } from "../client/member.js";
 import { repeat } from "../client/pacing.js";
 import { changing, mayWrite, writes } from "../client/writes.js";
+import { callerCell, usageCard } from "../cluster/clients.js";
 import { ask } from "../widgets/dialog.js";
 import { h, update } from "../widgets/dom.js";
 import { count, counted, duration } from "../widgets/format.js";
@@ -34,21 +36,23 @@ export function showLeases(parent, signal) {
   async function load() {
     const ids = only ? [decimalID(only)] : await allIDs();
     const leases = (await Promise.all(ids.slice(0, limit).map(readLease))).filter(({ left }) => left >= 0);
-    const rows = leases.map((lease) => row(lease, only ? shownKeysMax.alone : shownKeysMax.inList));
+    const holders = await readHolders(leases.map(({ id }) => id));
+    const keysMax = only ? shownKeysMax.alone : shownKeysMax.inList;
+    const rows = leases.map((lease) => row(lease, holders[lease.id], keysMax));
     update(total, only ? h("a", { href: "#leases" }, "All leases") : muted(counted(ids.length, "lease")));
     update(
       list,
       rows.length
-        ? table(["Lease", "Time left", "Keys", ">"], rows)
+        ? table(["Lease", "Time left", "Keys", "Last renewed by", ">"], rows)
         : blank(only ? "This lease has ended." : "No leases."),
       ids.length > limit && h("footer", {}, button("Show more", more, "quiet")),
     );
-    update(queues, ...(await queueCards(leases)));
+    update(queues, ...(await queueCards(leases, only ? undefined : holders)));
   }
 
   const refresh = repeat(signal, load, { everyMs: 2000, report });
   writes.addEventListener("write", refresh, { signal });
-  parent.append(queues, card("Leases", total, element, list));
+  parent.append(queues, card("Leases", total, element, list), ownersCard(signal));
   return ({ name }) => {
     only = /^-?[0-9a-f]{1,16}$/.test(name) ? name : "";
     refresh();
@@ -86,8 +90,24 @@ async function readLease(id) {
   return { id, left: Number(TTL), granted: Number(grantedTTL), keys: keys.map(atob).sort() };
 }
 
-/** @param {Lease} lease @param {number} keysMax */
-function row({ id, left, granted, keys }, keysMax) {
+/** @param {AbortSignal} signal */
+function ownersCard(signal) {
+  return usageCard("By client", "granted or renewed at this member", signal, 10_000, async () => {
+    /** @type {{lease_owners?: any[]}} */
+    const { lease_owners = [] } = await call("usage/clients", { with_leases: true });
+    const rows = lease_owners
+      .slice(0, pageLeases)
+      .map(({ caller, leases, keyless = 0 }) => [
+        callerCell(caller),
+        count(Number(leases)),
+        count(Number(keyless)),
+      ]);
+    return rows.length ? table(["Client", ">Leases", ">Without keys"], rows) : blank("None.");
+  });
+}
+
+/** @param {Lease} lease @param {string | undefined} holder @param {number} keysMax */
+function row({ id, left, granted, keys }, holder, keysMax) {
   const links = keys.slice(0, keysMax).map((key) => link("key", key));
   const bar = meter(left / granted, "Time left");
   return [
@@ -100,6 +120,7 @@ function row({ id, left, granted, keys }, keysMax) {
       keys.length > keysMax && muted(`and ${count(keys.length - keysMax)} more`),
       !keys.length && muted("None"),
     ),
+    holder ?? muted("Not known"),
     mayWrite() && button("Revoke", () => askToRevoke(id, keys), "quiet"),
   ];
 }
@@ -120,11 +141,12 @@ function askToRevoke(id, keys) {
   });
 }
 
-/** @param {Lease[]} leases */
-async function queueCards(leases) {
+/** @param {Lease[]} leases @param {import("./queue.js").Holders} [holders] */
+async function queueCards(leases, holders) {
   const prefixes = leases.flatMap(({ id, keys }) =>
     keys.flatMap((key) => queuePrefix({ key, lease: id }) ?? []),
   );
-  const queues = await Promise.all([...new Set(prefixes)].sort().slice(0, pageLeases).map(readQueue));
+  const shown = [...new Set(prefixes)].sort().slice(0, pageLeases);
+  const queues = await Promise.all(shown.map((prefix) => readQueue(prefix, holders)));
   return queues.map((queue) => queue && card(queue.kind, link("prefix", queue.prefix), queueTable(queue)));
 }

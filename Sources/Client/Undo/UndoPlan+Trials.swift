@@ -3,6 +3,10 @@ import EtcdClient
 import FoundationEssentials
 
 extension UndoPlan {
+    package static let severalTransactionsText =
+        "the plan does not fit in one transaction (--max-txn-ops, --max-request-bytes), so readers can see a "
+        + "part of it"
+
     /// The search ends with this many keys that the user may not write.
     private static let deniedKeysMax = 10
     /// The default of `--max-txn-ops`.
@@ -29,15 +33,43 @@ extension UndoPlan {
         if !denied.isEmpty { throw UndoError.denied(denied, isAll: denied.count < Self.deniedKeysMax) }
     }
 
+    /// Tells whether the cluster takes the plan as one Txn. Throws if it does not even take the largest step.
+    package func fitsOneTransaction() async throws -> Bool {
+        var (all, size, largest) = ([Step](), 0, nil as Step?)
+        let next = steps()
+        while var step = try next() {
+            guard step.action.writes else { continue }
+            step.present = Pair()
+            size += step.size
+            if step.size > largest?.size ?? 0 { largest = step }
+            if all.count < PlanWriter.bounds.count, size <= PlanWriter.bounds.size { all.append(step) }
+        }
+        func isRefused(_ steps: [Step]) async -> Bool {
+            do throws(EtcdError) { try await trial(of: steps[...]) } catch {
+                return error.isOfTooManyOperations || error.isOfTooLargeRequest
+            }
+            return false
+        }
+        guard let largest else { return true }
+        if all.count == writeCount, await !isRefused(all) { return true }
+        if await isRefused([largest]) { throw UndoError.tooLarge(largest.key) }
+        return false
+    }
+
+    /// Sends the steps in a Txn that has a guard which never holds.
+    private func trial(of batch: ArraySlice<Step>) async throws(EtcdError) {
+        var request = TxnRequest()
+        (request.compare, request.success) = (batch.map(\.condition), batch.map(\.write))
+        (request.compare[0].target, request.compare[0].result, request.compare[0].version) = (
+            .version, .less, 0
+        )
+        _ = try await keys.client.ask(.txn, request) as TxnResponse
+    }
+
     /// Halves a batch that is refused until single keys are left. Other failures are left to the writes.
     private func probe(_ batch: ArraySlice<Step>, denied: inout [[UInt8]]) async {
         guard let first = batch.first, denied.count < Self.deniedKeysMax else { return }
-        var never = Compare()
-        (never.key, never.target, never.result) = (first.pair.key, .version, .less)
-        never.version = 0
-        var request = TxnRequest()
-        (request.compare, request.success) = ([never], batch.map(\.write))
-        do throws(EtcdError) { _ = try await keys.client.ask(.txn, request) as TxnResponse } catch {
+        do throws(EtcdError) { try await trial(of: batch) } catch {
             let isDenied = error.code == .permissionDenied
             if batch.count == 1 { return denied += isDenied ? [first.key] : [] }
             guard isDenied || error.isOfTooManyOperations || error.isOfTooLargeRequest else { return }

@@ -1,19 +1,20 @@
 import Glibc
 
 /// What runs the members, and so which commands start one or show its log.
-enum Supervisor {
+package enum ProcessSupervisor: String, Sendable {
     case systemd, docker, podman, kubernetes
     /// The members hold the state of Kubernetes itself, so `kubectl` fails together with them.
     case kubeadm
 
     private static let kubeadmCertificates = "/etc/kubernetes/pki/etcd"
 
-    /// No call tells how a member is run, so this goes by the surroundings of this process.
-    static let local: Supervisor = {
+    /// What the surroundings of this process suggest. A member tells it in its metrics.
+    package static let local: ProcessSupervisor = {
         func exists(_ path: String) -> Bool { unsafe access(path, F_OK) == 0 }
         if unsafe getenv("KUBERNETES_SERVICE_HOST") != nil || exists("/dev/termination-log") {
             return exists(kubeadmCertificates) ? .kubeadm : .kubernetes
         }
+        if unsafe getenv("INVOCATION_ID") != nil { return .systemd }
         if exists("/etc/kubernetes/manifests/etcd.yaml") { return .kubeadm }
         if exists("/run/systemd/system") { return .systemd }
         if exists("/run/.containerenv") { return .podman }

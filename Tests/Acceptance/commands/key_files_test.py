@@ -1,0 +1,203 @@
+"""`etcdctl export`, `diff` and `import`, on our server and on etcd."""
+
+import codecs
+import json
+import os
+import random
+import subprocess
+
+import pytest
+
+from framework.backup.undoing import command, empty_store, shared_store, started
+from framework.commands.terminal import Terminal
+from framework.faults.advice import shell
+from framework.members.servers import OURS
+
+__all__ = ["empty_store", "shared_store"]
+
+FILE = """\
+prefix: /app/
+keys:
+  '0777': '1.10'
+  binary: !!binary AP8=
+  db/host: db.example.org:5432
+  empty: ''
+  greeting: 'Grüße 🙂'
+  json: '{"a": "it''s"}'
+  nginx.conf: |
+    server {
+
+      listen 80;
+    }
+  switch: 'on'
+  windows: "a\\r\\nb "
+...
+"""
+PAIRS = {
+    b"0777": b"1.10", b"binary": b"\0\xff", b"db/host": b"db.example.org:5432", b"empty": b"",
+    b"greeting": "Grüße 🙂".encode(), b"json": b'{"a": "it\'s"}', b"nginx.conf": b"server {\n\n  listen 80;\n}\n",
+    b"switch": b"on", b"windows": b"a\r\nb "}
+
+MEASURE = ("import os, sys; _, status, used = os.wait4(os.spawnv(os.P_NOWAIT, sys.argv[1], sys.argv[1:]), 0)\n"
+           "print([os.waitstatus_to_exitcode(status), used.ru_maxrss], file=sys.stderr)")
+
+
+def values(store):
+    return {key.removeprefix(b"/app/"): value for key, (value, _) in store.pairs().items()}
+
+
+@pytest.fixture
+def saved(tmp_path):
+    def save(content, name="keys.yaml"):
+        (tmp_path / name).write_bytes(content if isinstance(content, bytes) else content.encode())
+        return tmp_path / name
+    return save
+
+
+def test_an_export_has_text_as_text_and_no_key_with_a_lease(store):
+    for key, value in PAIRS.items():
+        store.put(b"/app/" + key, value)
+    store.put(b"/app/lock", b"", store.lease())
+    assert store.run("export", "/app/") == (FILE, "left out 1 key with a lease\n")
+    assert "is compacted" in "".join(store.run("export", "/app/", "--rev=1", status=1))
+
+
+def test_any_bytes_come_back_also_by_another_reader_of_yaml(store, saved):
+    chance = random.Random(1)
+    pieces = [*(bytes([each]) for each in b" \n\n\t\r#:-?'\"\\|&*!%a0.\0\xff\x7f"), b"null", b"...", b"---", b"x" * 600,
+              *(each.encode() for each in "\u00e9\u0085\u00a0\u2028\ufeff\uffff\U0001f642")]
+
+    def draw():
+        return b"".join(chance.choices(pieces, k=chance.choice([0, 1, 2, 3, 5, 8])))
+
+    pairs = {draw(): draw() for _ in range(1500)}
+    for key, value in pairs.items():
+        store.put(b"/app/" + key, value)
+    text = subprocess.run([*store.tool, "export", "/app/"], capture_output=True, check=True).stdout
+    assert not any(line != line.rstrip(b" \t") for line in text.split(b"\n"))
+    reader = ("import sys, yaml; keys = yaml.safe_load(sys.stdin.buffer)['keys']\n"
+              "print(sorted([(x.encode() if isinstance(x, str) else x).hex() for x in p] for p in keys.items()))")
+    read = subprocess.run(["/usr/bin/python3", "-c", reader], input=text, capture_output=True, check=True).stdout
+    assert read.decode().strip() == str(sorted([key.hex(), value.hex()] for key, value in pairs.items()))
+    store.delete()
+    subprocess.run([*store.tool, "import", saved(text), "--yes"], capture_output=True, check=True)
+    assert values(store) == pairs
+
+
+@pytest.mark.parametrize("content", [
+    FILE.replace("\n", "\r\n").encode(), codecs.BOM_UTF8 + FILE.encode(), FILE.encode("utf-16"),
+    ("# reviewed\n---\n" + FILE.replace("'0777': '1.10'", "0777: 1.10").replace("'on'", "on  # sic")
+     .replace("empty: ''", "empty:").removesuffix("\n...\n")).encode()], ids=["crlf", "bom", "utf-16", "typed"])
+def test_a_file_as_people_save_it_gives_the_same_keys(store, saved, content):
+    assert "wrote 9 keys in 1 transaction\n" in store.run("import", saved(content), "--yes")[0]
+    assert values(store) == PAIRS
+
+
+@pytest.mark.parametrize(("content", "error"), [
+    ("keys:\n  a: 1\n  b: 2\n  'a': 3\n", 'line 4: the key "a" is also in line 2'),
+    ("keys:\n  a: 1\n   b: 2\n", "line 3: "),
+    ("keys:\n  a: 1\n<<<<<<< HEAD\n  b: 2\n=======\n", "line "),
+    ("keys:\n  a: 1\n  db:\n    host: x\n", "line 4: a value is a list or a map"),
+    ("keys:\n  a: 1\n  password: &x\n", "line 3: a text that begins with &, * or ! has to be in quotes"),
+    ("keys:\n  a: 1\nb: 2\n", 'line 3: "b" is no field'),
+    ("keys:\n  a: 1\n  b: Grüße\n".encode("latin-1"), "line 3: invalid leading UTF-8 octet; save the file as UTF-8"),
+    ("keys:\n  a: 1\n---\nkeys:\n  b: 2\n", "line 3: a second document"),
+    ("", "this is no file of etcdctl export")])
+def test_a_bad_file_names_its_line_and_changes_nothing(store, saved, content, error):
+    assert error in store.run("import", saved(content), "/app/", "--yes", status=1)[1]
+    assert values(store) == {}
+
+
+def test_an_import_deletes_only_when_asked_spares_leases_and_can_be_undone(store, saved):
+    for key in b"same", b"changed", b"extra":
+        store.put(b"/app/" + key, b"old")
+    for key in b"lock", b"registration":
+        store.put(b"/app/" + key, b"old", store.lease())
+    before, text = values(store), "prefix: /staging/\nkeys:\n  same: old\n  changed: new\n  added: new\n  lock: new\n"
+    plan, said = store.run("import", saved(text), "/app/")
+    assert plan.endswith("1 to create, 1 to change, 0 to delete, 1 to keep, 1 unchanged\n") and "--yes" in said
+    assert "may be cut off" in store.run("import", saved(text), "/app/", "--delete", "--yes", status=1)[1]
+    assert values(store) == before
+    output = store.run("import", saved(text + "...\n"), "/app/", "--delete", "--yes")[0]
+    assert values(store) == {
+        b"same": b"old", b"changed": b"new", b"added": b"new", b"lock": b"old", b"registration": b"old"}
+    shell(command(output, "to undo this"))
+    assert values(store) == before
+
+
+def test_nothing_is_written_if_a_key_changes_after_the_plan(store, saved):
+    terminal = Terminal(*store.tool, "import", saved(FILE))
+    terminal.read(b"[y/N]", 60)
+    store.put(b"/app/switch", b"theirs")
+    terminal.type("y")
+    terminal.read(b"9 keys could not be written", 60)
+    assert values(store) == {b"switch": b"theirs"}
+
+
+@pytest.mark.parametrize(("count", "transactions"), [(128, "1 transaction"), (129, "2 transactions")])
+def test_it_says_beforehand_if_one_transaction_is_not_enough(store, saved, count, transactions):
+    file = saved("keys:\n" + "".join(f"  /app/{each}: v\n" for each in range(count)))
+    assert ("does not fit in one transaction" in store.run("import", file)[1]) == (count > 128)
+    assert f"wrote {count} keys in {transactions}\n" in store.run("import", file, "--yes")[0]
+
+
+def test_a_value_that_is_too_large_stops_the_import_before_it_begins(store, saved):
+    file = saved(f"keys:\n  a: v\n  large: {'x' * 1_600_000}\n")
+    assert '"/app/large" with its value exceeds' in store.run("import", file, "/app/", "--yes", status=1)[1]
+    assert values(store) == {}
+
+
+def test_the_json_of_get_and_of_the_earlier_console_is_read(store, saved):
+    store.put(b"/app/a", b"1")
+    of_get = saved(store.run("get", "/app/", "--prefix", "-wjson")[0])
+    store.delete()
+    store.run("import", of_get, "--yes")
+    earlier = '{"prefix":"L29sZC8=","kvs":[\n{"key":"L29sZC9i","value":"Mg=="},\n{"key":"L29sZC9j","lease":"7"}\n]}\n'
+    store.run("import", saved(earlier), "/app/", "--yes")
+    assert values(store) == {b"a": b"1", b"b": b"2"}
+
+
+def test_diff_compares_files_prefixes_revisions_and_clusters(store, saved):
+    file = saved(FILE)
+    store.run("import", file, "--yes")
+    assert store.run("diff", file) == ("", "")
+    revision = store.put(b"/app/lock", b"", store.lease())
+    store.put(b"/app/nginx.conf", b"server {\n\n  listen 443;\n}\n")
+    store.put(b"/app/new", b"1")
+    store.delete(b"/app/switch")
+    lines = ["+ new: '1'", "  nginx.conf: |", "    server {", "  ", "-     listen 80;", "+     listen 443;", "    }",
+             "- switch: 'on'"]
+    changed = saved(store.run("export", "/app/")[0], "changed.yaml")
+    for words in (file, "etcd:/app/"), (file, changed), ("etcd:/app/", f"--rev={revision}"):
+        assert store.run("diff", *words, status=1)[0].splitlines()[2:] == lines
+    with started(OURS) as other:
+        other.run("import", changed, "/production/", "--yes")
+        elsewhere = f"--other-endpoints={other.server.endpoint}"
+        store.run("diff", "etcd:/app/", "etcd:/production/", elsewhere)
+        assert len(store.run("diff", "etcd:/app/", elsewhere, "-wjson", status=1)[0].splitlines()) == len(PAIRS)
+    for words, error in (((file, "/app/"), "write etcd:/app/"), (("etcd:/app/",), "give a second side"),
+                         (("etcd:/app/", "--rev=1"), "is compacted"), ((file, "--wrong"), "unknown flag")):
+        assert error in store.run("diff", *words, status=2)[1]
+
+
+@pytest.mark.slow(keep=1)
+def test_memory_does_not_grow_with_the_keys(store, tmp_path):
+    def peak(*words, status=0):
+        with open(tmp_path / "output", "wb") as output:
+            # A small program starts it, since a process inherits the peak of the one that it replaces.
+            done = subprocess.run(["/usr/bin/python3", "-Sc", MEASURE, *map(str, [*store.tool, *words])],
+                                  stdout=output, stderr=subprocess.PIPE, text=True, check=False)
+        code, kilobytes = json.loads(done.stderr.splitlines()[-1])
+        assert code == status, done.stderr
+        return kilobytes << 10
+
+    file = tmp_path / "keys.yaml"
+    with open(file, "w") as keys:
+        keys.write("keys:\n")
+        keys.writelines(f"  {'long/' * 20}{each * 7919 % 100_000}: {'v' * 1500}\n" for each in range(100_000))
+    limit = os.path.getsize(file) * 0.9
+    assert peak("import", file, "/app/", "--yes") < limit and peak("diff", file, "etcd:/app/") < limit
+    assert peak("export", "/app/") < limit and store.read(count_only=True).count == 100_000
+    with open(file, "a") as keys:
+        keys.write(f"  {'long/' * 20}0: again\n")
+    assert "line 100002: the key" in store.run("import", file, "/app/", "--yes", status=1)[1]

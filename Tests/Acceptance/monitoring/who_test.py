@@ -1,0 +1,189 @@
+"""`top`, `doctor` and `history` tell who fills the store, holds a lock, is connected, and has changed a key."""
+
+import contextlib
+import json
+import queue
+import re
+import subprocess
+
+import pytest
+
+from framework.clients.rpc import Client, message
+from framework.commands.doctor import findings
+from framework.commands.tools import PROGRAMS, run
+from framework.console.browsing import Gateway
+from framework.members.automatic import start, unstarted
+from framework.members.clusters import Cluster
+from framework.members.servers import ETCDCTL, OURS, Server, eventually
+from framework.security.certificates import SecureCluster, flags, in_memory, make
+
+ROOT = "--user=root:root"
+
+
+def tool(endpoint, *words, status=0):
+    code, output, errors = run("etcdctl", f"--endpoints={endpoint}", *words)
+    assert code == status, output + errors
+    return output + errors
+
+
+def top(endpoint, *words):
+    return json.loads(tool(endpoint, "top", "-wjson", "--limit=0", *words))
+
+
+def texts(endpoint, *words):
+    return "\n".join(each["text"] for each in findings(endpoint, *words))
+
+
+@contextlib.contextmanager
+def running(*command):
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+        try:
+            yield
+        finally:
+            process.kill()
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    """Anna and Bert use /locks/, and the user on call may read that."""
+    with Cluster("--bcrypt-cost=4") as made:
+        root = Gateway(made.members[0])
+        for name, kind in ("anna", "READWRITE"), ("bert", "READWRITE"), ("oncall", "READ"):
+            root.add_user(name, (kind, "/locks/", "/locks0"))
+        root.put("/secret/key", "x" * 1000)
+        root.enable_authentication()
+        yield made
+
+
+def test_the_holder_of_a_lock_is_found_from_any_member(cluster):
+    first, second, third = (each.endpoint for each in cluster.members)
+
+    def holders(subject, user=ROOT):
+        return json.loads(run("etcdctl", f"--endpoints={first}", user, "top", "-wjson", "--holder", subject)[1]
+                          or "{}").get("holders", [])
+
+    with running(ETCDCTL, f"--endpoints={second}", "--user=anna:anna", "lock", "/locks/job"):
+        eventually(lambda: holders("/locks/job"))
+        with running(PROGRAMS / "etcdctl", f"--endpoints={third}", "--user=bert:bert", "lock", "/locks/job"):
+            holder, waiter = eventually(lambda: len(found := holders("/locks/job")) == 2 and found)
+            assert [(each["role"], each["user"]) for each in (holder, waiter)] == [("holds", "anna"), ("waits", "bert")]
+            for subject in holder["lease"], f"/locks/job/{int(holder['lease'], 16):x}":
+                assert [each["remote"] for each in holders(subject)] == [holder["remote"]]
+            assert re.match(r'holds  /locks/job/\w+  lease \w+  user "anna" at 127.0.0.1:\d+, \d+ s ago\nwaits',
+                            tool(first, ROOT, "top", "--holder=/locks/job"))
+            seen = holders("/locks/job", "--user=oncall:oncall")
+            assert seen[0]["remote"] == holder["remote"] and not re.search("anna|bert", str(seen))
+    assert "has no lease" in tool(first, ROOT, "top", "--holder=/secret/key", status=1)
+    assert "is no key, no lock" in tool(first, ROOT, "top", "--holder=abc", status=1)
+    assert "permission denied" in tool(first, "--user=oncall:oncall", "top", "--holder=/secret/key", status=1)
+
+
+def test_a_user_sees_what_its_rights_cover_and_no_other_keys_or_names(cluster):
+    first = cluster.members[0].endpoint
+    lease = tool(first, "--user=anna:anna", "lease", "grant", "600").split()[1]
+    tool(first, "--user=anna:anna", "put", "/locks/own/key", "v")
+    for words in (), ("--connections",), ("/secret/",):
+        seen = tool(first, "--user=oncall:oncall", "top", "-wjson", "--depth=5", *words).replace('"/secret/"', "")
+        assert not re.search("anna|bert|root|secret", seen) and "oncall" in seen
+    assert "/locks/own/" in [each["prefix"] for each in top(first, "--user=oncall:oncall")["prefixes"]]
+    assert top(first, "--user=oncall:oncall", "/secret/")["prefixes"][0]["bytes"] == 0
+    assert "not known" in tool(first, "--user=oncall:oncall", "top", f"--holder={lease}", status=1)
+    assert "anna" in tool(first, "--user=anna:anna", "top", f"--holder={lease}")
+
+
+def test_history_counts_for_its_prefix_until_it_is_compacted():
+    with Server(OURS).start() as server:
+        store = Gateway(server)
+        store.put("/innocent/key", "x" * 20_000)
+        for number in range(10):
+            store.put(f"/queue/{number}", "x" * 10_000)
+            store.delete(f"/queue/{number}")
+        _, history, innocent = top(server.endpoint)["prefixes"]
+        assert (history["prefix"], history["keys"], history["bytes"]) == ("/queue/", 0, 0)
+        assert 100_000 < history["historyBytes"] < 101_000 and innocent["historyBytes"] == 0
+        server.etcdctl("compact", "--physical", str(store.put("last", "")))
+        eventually(lambda: top(server.endpoint)["prefixes"][0]["historyBytes"] == 0)
+
+
+def test_leases_without_keys_are_counted_by_client_and_named_from_a_thousand_on():
+    with Server(OURS).start() as server, contextlib.closing(Client(server.endpoint)) as client:
+        Gateway(server).enqueue("/lock")
+        for _ in range(999):
+            client.lease("LeaseGrant", message("LeaseGrantRequest")(TTL=600))
+        assert top(server.endpoint)["members"][0]["leaseOwners"] == [
+            {"remote": "127.0.0.1", "leases": 1000, "withoutKeys": 999}]
+        assert "without keys" not in texts(server.endpoint)
+        client.lease("LeaseGrant", message("LeaseGrantRequest")(TTL=600))
+        assert "has 1000 leases without keys: 1000 of 127.0.0.1" in texts(server.endpoint)
+
+
+class LastingCluster(SecureCluster):
+    days = 90
+
+
+def test_clients_that_could_not_connect_again_after_a_rotation_or_soon_cannot_are_named(tmp_path):
+    with LastingCluster(tmp_path, size=1) as cluster, contextlib.ExitStack() as stack:
+        member, old, new = cluster.members[0], cluster.authority, make(tmp_path, "new-authority", days=90)
+        member.trust(old, new)
+
+        def connect(name, issuer, days):
+            pair = make(tmp_path, name, issuer, days=days)
+            eventually(lambda: member.curl(f"{member.client_url}/health", credentials=flags(old, pair)).returncode == 0)
+            client = Client(member.endpoint, credentials=in_memory(old, pair))
+            requests = queue.Queue()
+            stack.callback(client.close)
+            stack.callback(requests.put, None)
+            requests.put(message("WatchRequest")(create_request={"key": b"k"}))
+            stream = client.stream("etcdserverpb.Watch", "Watch", iter(requests.get, None), "WatchRequest",
+                                   "WatchResponse")
+            assert next(stream).created
+            stack.callback(stream.cancel)
+            return pair
+
+        connect("forgotten", old, 90)
+        connect("short", new, 1)
+        connect("eight-days", new, 8)
+        pair = connect("renewed", new, 90)
+        before = eventually(lambda: "short" in (found := texts(member.client_url, *flags(old, pair))) and found)
+        assert 'expires in 24 hours: certificate "short" at 127.0.0.1:' in before
+        assert not re.search("forgotten|eight-days|renewed", before)
+
+        member.renew(new)
+        member.trust(new)
+        after = eventually(lambda: "refused" in (found := texts(member.client_url, *flags(new, pair))) and found)
+        assert re.search(r'not connect again: its certificate of "authority" is refused .*"forgotten"', after)
+        assert not re.search("eight-days|renewed", after)
+        rows = {each["certificate"]: each for each in top(member.client_url, *flags(new, pair), "--connections")
+                ["members"][0]["connections"]}
+        assert [rows["short"][field] for field in ("issuer", "calls", "watches")] == ["new-authority", 1, 1]
+
+
+def test_the_log_has_all_settings_and_doctor_names_the_member_that_differs(tmp_path):
+    with unstarted(Cluster("--discovery-password=hunter2")) as cluster:
+        first, second, third = cluster.members
+        first.flags.append("--auto-compaction-retention=1")
+        second.flags.append("--auto-compaction-retention=60m")
+        third.flags += ["--max-txn-ops=1000", "--quota-backend-bytes=5000000000", f"--audit-log={tmp_path}/audit"]
+        start(cluster.members)
+        line = json.loads(second.logged("starting an etcd server")[0])
+        assert len(line) > 100 and line["auto-compaction-retention"] == "60m" and "hunter2" not in second.log_text()
+        found = texts(cluster.endpoints)
+        assert found.count("different settings") == 1
+        for text in ("--audit-log is on at m3 and off at", "--auto-compaction-retention is off at m3 and 1h0m0s at",
+                     "--max-txn-ops is 1000 at m3 and 128 at", "--quota-backend-bytes is 5000000000 at m3"):
+            assert text in found
+
+
+def test_history_names_who_has_written_and_not_who_came_after(tmp_path):
+    with Server(OURS, "--bcrypt-cost=4", f"--audit-log={tmp_path}/audit").start() as server:
+        root = Gateway(server)
+        for name in "anna", "bert":
+            root.add_user(name, ("READWRITE", "/app/", "/app0"))
+        root.enable_authentication()
+        for user, *words in (("anna", "put", "/app/k", "1"), ("bert", "del", "/app/missing"),
+                             ("bert", "put", "/app/k", "2"), ("anna", "del", "/app/", "--prefix")):
+            tool(server.endpoint, f"--user={user}:{user}", *words)
+        eventually(lambda: "range_end" in (tmp_path / "audit").read_text().splitlines()[-1])
+        seen = tool(server.endpoint, ROOT, "history", "/app/k", f"--audit-log={tmp_path}/audit")
+        assert re.findall(r'Z  (\w+)  /app/k  by user "(\w+)" at 127.0.0.1:\d+\n', seen) == [
+            ("created", "anna"), ("changed", "bert"), ("deleted", "anna")]
