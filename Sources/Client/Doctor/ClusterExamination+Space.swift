@@ -25,7 +25,11 @@ extension ClusterExamination {
         request.depth = 2
         let response: PrefixesResponse? = try? await Client(configuration.at([fullest.endpoint]))
             .ask(.prefixes, request)
-        prefixes = response?.prefixes ?? []
+        // What a user with few rights gets would blame the wrong keys.
+        guard let rows = response?.prefixes, let all = rows.first,
+            Double(all.bytes) + Double(all.historyBytes) > Double(fullest.status?.dbSizeInUse ?? 0) / 4
+        else { return }
+        prefixes = rows
     }
 
     func space() -> [Finding] {

@@ -48,7 +48,11 @@ package struct KeyFile {
                     + "keep one of them")
         }
         do { try read(progress) } catch let error as YAMLFailure {
-            let advice = error.line == nil && events.offset > 0 ? "; save the file as UTF-8" : ""
+            var advice = ""
+            if error.line == nil, events.offset > 0 { advice = "; save the file as UTF-8" }
+            if error.reason.hasPrefix("found character") {
+                advice = "; look for a tab, or for ` or @ outside quotes"
+            }
             throw Failure(
                 description: "\(name): line \(error.line ?? events.decodedLine): \(error.reason)\(advice)")
         }
@@ -68,7 +72,9 @@ package struct KeyFile {
     }
 
     private mutating func read(_ progress: (UInt64) -> Void) throws {
-        let foreign = "this is no file of etcdctl export, which has the keys below a line `keys:`"
+        let foreign =
+            "this is no file of etcdctl export, which has the keys below a line `keys:`, and plain spaces "
+            + "behind its colons"
         _ = try events.next()
         guard case .documentStart = try events.next().kind, case .mappingStart = try events.next().kind else {
             throw YAMLFailure(line: 1, reason: foreign)
@@ -106,7 +112,9 @@ package struct KeyFile {
     private mutating func readKeys(_ progress: (UInt64) -> Void) throws {
         let start = try events.next()
         if case .scalar(let scalar, nil) = start.kind, scalar.text.isEmpty { return }
-        guard case .mappingStart = start.kind else { throw start.failure("write each key as `name: value`") }
+        guard case .mappingStart = start.kind else {
+            throw start.failure("write each key as `name: value`, with a plain space")
+        }
         while let key = try nextField() {
             try add(key.bytes(), nextScalar().bytes(), line: key.line)
             progress(UInt64(events.offset))

@@ -45,7 +45,14 @@ extension UndoPlan {
             if all.count < PlanWriter.bounds.count, size <= PlanWriter.bounds.size { all.append(step) }
         }
         func isRefused(_ steps: [Step]) async -> Bool {
-            do throws(EtcdError) { try await trial(of: steps[...]) } catch {
+            // It has the size of the real Txn, but no Put, which near the quota would raise the alarm
+            // NOSPACE.
+            var (request, padding) = (trial(of: steps[...]), RequestOp())
+            request.success = steps.map(\.read)
+            request.success[0].requestDeleteRange.key = steps[0].pair.key
+            padding.requestRange.key = Data(count: steps.reduce(1) { $0 + $1.pair.value.count })
+            request.failure = [padding]
+            do throws(EtcdError) { _ = try await keys.client.ask(.txn, request) as TxnResponse } catch {
                 return error.isOfTooManyOperations || error.isOfTooLargeRequest
             }
             return false
@@ -56,20 +63,20 @@ extension UndoPlan {
         return false
     }
 
-    /// Sends the steps in a Txn that has a guard which never holds.
-    private func trial(of batch: ArraySlice<Step>) async throws(EtcdError) {
+    /// Returns a Txn of the steps with a guard that never holds.
+    private func trial(of batch: ArraySlice<Step>) -> TxnRequest {
         var request = TxnRequest()
         (request.compare, request.success) = (batch.map(\.condition), batch.map(\.write))
         (request.compare[0].target, request.compare[0].result, request.compare[0].version) = (
             .version, .less, 0
         )
-        _ = try await keys.client.ask(.txn, request) as TxnResponse
+        return request
     }
 
     /// Halves a batch that is refused until single keys are left. Other failures are left to the writes.
     private func probe(_ batch: ArraySlice<Step>, denied: inout [[UInt8]]) async {
         guard let first = batch.first, denied.count < Self.deniedKeysMax else { return }
-        do throws(EtcdError) { try await trial(of: batch) } catch {
+        do throws(EtcdError) { _ = try await keys.client.ask(.txn, trial(of: batch)) as TxnResponse } catch {
             let isDenied = error.code == .permissionDenied
             if batch.count == 1 { return denied += isDenied ? [first.key] : [] }
             guard isDenied || error.isOfTooManyOperations || error.isOfTooLargeRequest else { return }

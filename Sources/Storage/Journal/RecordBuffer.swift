@@ -125,15 +125,17 @@ struct RecordBuffer: ~Copyable, Sendable {
     }
 
     /// Appends the entries, with `CompressedRecords` in place of each group of at least `sizeMin` bytes that
-    /// shrinks. An entry that replaces another begins a group, so that offset and index name one record.
+    /// shrinks. A group of entries that have less than a sixth of that on average stays plain: the processor
+    /// limits such writes, and not the disk. An entry that replaces another begins a group, so that offset
+    /// and index name one record.
     mutating func append(_ entries: [Entry], compressingFrom sizeMin: Int) {
-        var group = (start: count, checksum: checksum)
+        var group = (start: count, checksum: checksum, first: 0)
         for (place, entry) in entries.enumerated() {
             append(entry)
             let isContinued = place + 1 < entries.count && entries[place + 1].index > entry.index
             if isContinued, count - group.start < CompressedRecords.groupSize { continue }
             let records = unsafe UnsafeRawBufferPointer(rebasing: memory.bytes[group.start..<count])
-            if records.count >= sizeMin,
+            if records.count >= sizeMin, records.count / (place + 1 - group.first) >= sizeMin / 6,
                 let data = unsafe CompressedRecords.data(of: records, checksums: (group.checksum, checksum))
             {
                 let expected = checksum
@@ -142,7 +144,7 @@ struct RecordBuffer: ~Copyable, Sendable {
                 unsafe append(kind: CompressedRecords.kind, head: FieldBytes(), body: data.span.bytes)
                 invariant(checksum == expected, "Compressed records have changed the checksum of the WAL.")
             }
-            group = (count, checksum)
+            group = (count, checksum, place + 1)
         }
     }
 

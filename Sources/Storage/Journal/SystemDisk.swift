@@ -56,19 +56,7 @@ package final class SystemDisk: Disk {
         // For a file that was written and not synced, the advice would start to write it.
         if sparesCache, fcntl(file.descriptor, F_GETFL) & O_ACCMODE == O_RDONLY { evict(file) }
         platform_unlock(file.descriptor)
-        unsafe platform_close_file(
-            file.descriptor, file.path,
-            { context, steps in
-                guard let context = unsafe context else { return 0 }
-                let disk = unsafe Unmanaged<SystemDisk>.fromOpaque(context)
-                guard steps > 0 else {
-                    // Balances passRetained below; this is the last call.
-                    unsafe disk.release()
-                    return 0
-                }
-                let pacer = unsafe disk.takeUnretainedValue().pacer
-                return Int(Pacer.pauseAfterFreeing(stepsLeft: steps, beside: pacer) / .microseconds(1))
-            }, Unmanaged.passRetained(self).toOpaque())
+        unsafe platform_close_file(file.descriptor, file.path)
     }
 
     package func size(_ file: OpenFile) throws(DiskError) -> UInt64 {

@@ -39,7 +39,7 @@ struct DiskShare {
     init(_ limits: PacingLimits) { self.limits = limits }
 
     /// The bytes a second of other work that the WAL may cause: zeros, snapshots and compaction.
-    var causedRate: Double { 4 * walRate }
+    private var causedRate: Double { 4 * walRate }
 
     mutating func walSynced(bytes: Int, in time: Duration, at now: Duration) {
         unsynced = 0

@@ -158,17 +158,4 @@ package final class Pacer: Sendable {
     package func pauseForDisk(cost: Int = 0) -> Duration {
         state.withLock { [now] in $0.disk.pause(cost: cost, at: now) }
     }
-
-    /// The pause after a MiB of a removed file was freed. A disk that discards freed blocks does so at a
-    /// later commit, when it is too late to slow down, so there are at most 100 steps a second. There are
-    /// more if those that are left would not be done in ten seconds, or fall behind the WAL by two segments.
-    package static func pauseAfterFreeing(stepsLeft: Int, beside pacer: Pacer?) -> Duration {
-        var (pause, longest) = (Duration.milliseconds(10), Duration.seconds(10) / max(stepsLeft, 1))
-        guard let pacer else { return min(pause, longest) }
-        pause = max(pause, pacer.pauseForDisk(cost: pacer.limits.requestCost))
-        if stepsLeft > 128, case let rate = pacer.state.withLock({ $0.disk.causedRate }), rate > 0 {
-            longest = min(longest, .seconds(Double(1 << 20) / rate))
-        }
-        return min(pause, longest)
-    }
 }

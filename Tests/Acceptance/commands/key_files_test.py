@@ -11,7 +11,7 @@ import pytest
 from framework.backup.undoing import command, empty_store, shared_store, started
 from framework.commands.terminal import Terminal
 from framework.faults.advice import shell
-from framework.members.servers import OURS
+from framework.members.servers import OURS, REAL
 
 __all__ = ["empty_store", "shared_store"]
 
@@ -95,6 +95,7 @@ def test_a_file_as_people_save_it_gives_the_same_keys(store, saved, content):
 
 @pytest.mark.parametrize(("content", "error"), [
     ("keys:\n  a: 1\n  b: 2\n  'a': 3\n", 'line 4: the key "a" is also in line 2'),
+    ("keys:\n\ta: 1\n", "line 2: found character that cannot start any token; look for a tab"),
     ("keys:\n  a: 1\n   b: 2\n", "line 3: "),
     ("keys:\n  a: 1\n<<<<<<< HEAD\n  b: 2\n=======\n", "line "),
     ("keys:\n  a: 1\n  db:\n    host: x\n", "line 4: a value is a list or a map"),
@@ -145,6 +146,13 @@ def test_a_value_that_is_too_large_stops_the_import_before_it_begins(store, save
     file = saved(f"keys:\n  a: v\n  large: {'x' * 1_600_000}\n")
     assert '"/app/large" with its value exceeds' in store.run("import", file, "/app/", "--yes", status=1)[1]
     assert values(store) == {}
+
+
+@pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])
+def test_a_plan_raises_no_alarm_near_the_quota(saved, binary):
+    with started(binary, "--quota-backend-bytes=1000000") as full:
+        full.run("import", saved(f"keys:\n  large: {'x' * 1_200_000}\n"))
+        assert full.run("alarm", "list")[0] == ""
 
 
 def test_the_json_of_get_and_of_the_earlier_console_is_read(store, saved):

@@ -268,7 +268,7 @@ def test_a_prefix_is_exported_and_imported_below_another(page, store, tmp_path):
     for text, plan in (
             ("[1", "this is no file of etcdctl export"),
             (run(etcdctl(store.server, "get", "/to/", "--prefix", "-w", "json")).stdout, "The same1There is nothing"),
-            (run(etcdctl(store.server, "get", "/from/lock", "-w", "json")).stdout, "keys outside this prefix"),
+            (run(etcdctl(store.server, "get", "/from/many/0", "-w", "json")).stdout, "keys outside this prefix"),
             (download.value.path().read_text(), "Create133The same1The plan does not fit in one transaction")):
         page.get_by_label("File").set_input_files({"name": "a.json", "mimeType": "text/json", "buffer": text.encode()})
         expect(region(page, "Plan")).to_contain_text(plan)

@@ -231,7 +231,8 @@ def test_a_user_with_a_narrow_role_sees_and_changes_only_what_it_allows(page, gu
     visit(page, guarded, "prefix")
     log_in(page, "red")
     item(page, "/teams/, 3 keys").click()
-    expect(page.get_by_role("treeitem")).to_have_text(["All keys", "/teams/3", "motto", "red/2"])
+    # The sizes are those of its three keys alone.
+    expect(page.get_by_role("treeitem")).to_have_text(["All keys69 B", "/teams/369 B", "motto", "red/246 B"])
     expect(region(page, "Changes")).to_contain_text("/teams/red/b")
     assert "secret" not in page.content()
     item(page, "motto").click()

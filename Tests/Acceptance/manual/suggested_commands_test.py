@@ -8,6 +8,7 @@ import pytest
 from framework.clients.rpc import message
 from framework.commands.doctor import advice, findings
 from framework.commands.tools import PROGRAMS
+from framework.console.browsing import Gateway
 from framework.faults.advice import KEYS, commands, has_keys, refusal, shell
 from framework.faults.damage import count_keys, put_many
 from framework.members.clusters import Cluster, NamespaceCluster, in_own_network
@@ -24,13 +25,15 @@ def inline_commands(page):
 
 @pytest.mark.parametrize("page", ["troubleshooting", "monitoring"])
 def test_the_commands_in_the_text_of_a_page_work_and_keep_the_data(page, tmp_path):
-    with Cluster("--snapshot-count=10") as cluster:
+    with Cluster("--snapshot-count=10", f"--audit-log={tmp_path}/audit") as cluster:
         leader, stopped = cluster.leader(), cluster.followers()[0]
         put_many(leader, KEYS)
         snapshot = eventually(lambda: list(stopped.data.glob("d/member/snap/0*.snap")))[0]
         (tmp_path / "copy.snap").write_bytes(snapshot.read_bytes())
         assert leader.etcdctl("role", "add", "reader")[0] == 0
+        Gateway(leader).enqueue("/locks/job")
         values = {
+            "KEY --audit-log FILE": f"key000001 --audit-log {tmp_path}/audit",
             "--endpoints=…": f"--endpoints={cluster.endpoints}", "--total 10000": "--total 100",
             "etcd-benchmark": str(PROGRAMS / "benchmark"), "REVISION": str(KEYS), "ROLE": "reader",
             "DATA-DIR": str(stopped.data / "d"), "FILE": str(tmp_path / "copy.snap"),

@@ -43,6 +43,8 @@ class Way(typing.NamedTuple):
     findings: dict = SEEN
     # What could not be asked, with the command that helps: in every state, or by state.
     unasked: str | dict = ""
+    # The command that runs etcdctl.
+    place: tuple = ()
 
 
 def check(way, state):
@@ -51,7 +53,7 @@ def check(way, state):
     expected, deadline, seconds = way.findings[state], time.monotonic() + 90, 0.3
     while True:
         done = subprocess.run(
-            [PROGRAMS / "etcdctl", "doctor", "-wjson", *way.flags,
+            [*way.place, PROGRAMS / "etcdctl", "doctor", "-wjson", *way.flags,
              f"--command-timeout={seconds}s", f"--dial-timeout={seconds}s"],
             capture_output=True, text=True, timeout=120, env={"PATH": os.environ["PATH"]}, check=False)
         report = json.loads(done.stdout)

@@ -77,11 +77,17 @@ def test_the_snapshot_of_an_earlier_restore_is_not_sent_under_the_name_of_the_ne
             source.stop()
     cluster = Cluster(*QUICK)
     for each in cluster.members:
-        for name, folder in (("own", "d"), ("foreign", "earlier")):
+        for name in ("foreign", "own"):
             assert run(
-                "etcdutl", "snapshot", "restore", tmp_path / name, "--data-dir", each.data / folder,
+                "etcdutl", "snapshot", "restore", tmp_path / name, "--data-dir", each.data / "d",
                 "--name", each.name, "--initial-cluster", cluster.initial,
                 "--initial-advertise-peer-urls", each.peer_url)[0] == 0
+            # The member writes the snapshot of a restore.
+            each.start(wait=False)
+            eventually(lambda each=each: snapshots(each))
+            each.kill()
+            if name == "foreign":
+                (each.data / "d").rename(each.data / "earlier")
         (newest,) = snapshots(each)
         (each.data / "earlier/member/snap" / newest.name).replace(newest)
     with cluster:

@@ -57,6 +57,12 @@ import Testing
         #expect(isEqual)
     }
 
+    @Test(arguments: [(900, false), (1100, true)])
+    func `a save of many small entries stays plain`(size: Int, isCompressed: Bool) throws {
+        let records = try entryRecords(on: log(of: [entries(1...20, size: size)]))
+        #expect(records.map(\.isCompressed) == Array(repeating: isCompressed, count: 20))
+    }
+
     @Test func `an expanded segment has the bytes that it would have had without compression`() throws {
         let saves = [entries(1...5), entries(6...6), entries(7...12)]
         let disk = try log(of: saves)

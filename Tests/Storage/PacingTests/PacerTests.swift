@@ -62,8 +62,6 @@ import Testing
         var (compaction, work) = (PacedCompaction(pacer), PacedWork(pacer))
         #expect(compaction.flushed((0, 0), deleting: (0, 0), onPages: 100_000, .onTime) == .seconds(1))
         #expect(work.pause(toLast: .zero, cost: 1) == .seconds(1))
-        #expect(Pacer.pauseAfterFreeing(stepsLeft: 1, beside: pacer) == .seconds(1))
-        #expect(Pacer.pauseAfterFreeing(stepsLeft: 5000, beside: pacer) == .milliseconds(2))
         #expect(compaction.flushed((50, 0), deleting: (0, 0), onPages: 50, .onTime) == .zero)
     }
 
@@ -155,13 +153,5 @@ import Testing
         #expect(pacer.workAtBound == nil)
         pacer.report(work) { $0 = Pacer.Backlog(size: 2 * bound, .suspended) }
         #expect(pacer.workAtBound == nil)
-    }
-
-    @Test func `removed files are freed faster than a busy log grows`() {
-        for _ in 0..<3 {
-            clock.now += .milliseconds(100)
-            pacer.walSynced(bytes: 25 << 20, in: .milliseconds(1))
-        }
-        #expect(Pacer.pauseAfterFreeing(stepsLeft: 200, beside: pacer) <= .milliseconds(1))
     }
 }

@@ -28,12 +28,10 @@ void platform_unlock(int descriptor);
 
 /// close(2), but a large file that has no name any more is given to a thread that frees it a MiB at a time.
 /// To free 64 MB at once takes 10 ms, and on a disk mounted with `discard` every sync waits 50 ms for it.
-/// After each step `pause` is given `context` and the steps left of all files, and returns the microseconds
-/// to wait. For a file of any size it is called a last time with 0 steps, when `context` may be released.
 ///
 /// `path` is the name that the file has or had; empty if it never had one. The file stays whole for anyone
 /// else who has opened it, but `descriptor` must have no duplicate.
-void platform_close_file(int descriptor, const char *path, long (*pause)(void *, long), void *context);
+void platform_close_file(int descriptor, const char *path);
 
 /// open(2) with O_CLOEXEC. The descriptor, or the negated errno. With O_RDONLY alone the owner of a file
 /// leaves its time of access as it is, so that reading writes nothing.
