@@ -311,6 +311,7 @@ def test_holders_leases_connections_and_history_are_shown(page, store):
             visit(page, store, "cluster")
             expect(row(page, "Largest prefixes", "/churn/")).to_contain_text("1.4 MB2.8 MB")
             expect(row(page, "Connections", re.compile("1$"))).to_contain_text("127.0.0.1:", timeout=20_000)
+            region(page, "Connections").scroll_into_view_if_needed()
             picture(page, "usage")
         finally:
             watch.kill()

@@ -246,7 +246,9 @@ def test_a_user_with_a_narrow_role_sees_and_changes_only_what_it_allows(page, gu
     expect(value(page)).to_have_text("allowed")
     visit(page, guarded, "cluster")
     expect(region(page, "Findings")).to_contain_text("The cluster has one member")
-    expect(region(page, "Heaviest clients")).to_contain_text("Only users with the role root")
+    expect(region(page, "Heaviest clients")).to_contain_text("red user")
+    expect(region(page, "Largest prefixes")).to_contain_text("/teams/red/")
+    assert "vault" not in page.content() and "root user" not in page.inner_text("main")
 
 
 def test_an_ended_login_is_told_and_the_draft_outlasts_it(page, guarded):
