@@ -7,6 +7,7 @@ import re
 import tempfile
 
 from framework.clients.go_clients import GO_WITH_3_5, build
+from framework.members.servers import minor_of
 from wide.keys import PODS, SMALL, store
 from wide.leasing import grant
 from wide.site import Site, nothing
@@ -54,7 +55,8 @@ def files(site: Site) -> None:
                  answer=lambda printed: json.loads(printed)["revision"])
     site.command("etcdutl snapshot restore", etcdutl, "snapshot", "restore", backup,
                  f"--data-dir={site.server.data / 'restored'}", floor="a restore", answer=nothing)
-    site.command("etcdutl hashkv", etcdutl, "hashkv", backup)
+    if minor_of(site.server.binary) >= 6:
+        site.command("etcdutl hashkv", etcdutl, "hashkv", backup)
     site.command("etcdutl defrag", etcdutl, "defrag", f"--data-dir={data}", answer=nothing)
     # Debian does not package etcd's dump tools. One that was built by hand has them beside it.
     if not pathlib.Path(dump_db).exists():

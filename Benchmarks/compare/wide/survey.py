@@ -7,6 +7,7 @@ import pathlib
 import statistics
 import subprocess
 import tempfile
+import traceback
 from collections.abc import Callable, Iterator
 
 from framework.members.clusters import Cluster
@@ -128,21 +129,31 @@ class Finding:
         return f"{self.lead:6.1f} | {' | '.join(pairs)} | {self.factor:2} | {self.what}{f' ({notes})' if notes else ''}"
 
 
-def findings(options: Options, plan: dict[str, list[Story]], seed: int) -> list[Finding]:
-    found = []
-    with contextlib.closing(Bystander()) as bystander:
-        for interface, stories in plan.items():
-            for story in stories:
-                small: dict[str, Cost] = {}
-                for factor in FACTORS:
-                    ours, etcd = (
-                        play(story, interface, binary, Inputs(seed, factor, options.scale), bystander)
-                        for binary in (options.ours, options.etcd))
-                    small = small or ours
-                    found += [
-                        Finding(f"{interface}, {what}".removeprefix("gRPC, "), factor, ours[what], cost, small[what])
-                        for what, cost in etcd.items()]
-    return sorted(found, key=lambda each: each.lead / each.aim)
+def at_both_sizes(options: Options, interface: str, story: Story, seed: int, bystander: Bystander) -> list[Finding]:
+    found: list[Finding] = []
+    small: dict[str, Cost] = {}
+    for factor in FACTORS:
+        ours, etcd = (
+            play(story, interface, binary, Inputs(seed, factor, options.scale), bystander)
+            for binary in (options.ours, options.etcd))
+        small = small or ours
+        found += [Finding(f"{interface}, {what}".removeprefix("gRPC, "), factor, ours[what], cost, small[what])
+                  for what, cost in etcd.items()]
+    return found
+
+
+def findings(options: Options, plan: dict[str, list[Story]], seed: int) -> tuple[list[Finding], list[str]]:
+    """Also returns the stories that have failed. One of them does not cost the rows of the others."""
+    found, failed = [], []
+    for interface, stories in plan.items():
+        for story in stories:
+            try:
+                with contextlib.closing(Bystander()) as bystander:
+                    found += at_both_sizes(options, interface, story, seed, bystander)
+            except Exception:
+                traceback.print_exc()
+                failed.append(f"{story.__name__} through {interface}")
+    return sorted(found, key=lambda each: each.lead / each.aim), failed
 
 
 def survey(options: Options, sheet: Sheet) -> None:
@@ -151,7 +162,7 @@ def survey(options: Options, sheet: Sheet) -> None:
     # Debian 12's etcd has no etcdutl, and lacks calls that are timed here.
     if minor_of(options.etcd) < 5:
         options = dataclasses.replace(options, etcd=REAL)
-    found = findings(options, PLAN, seed)
+    found, failed = findings(options, PLAN, seed)
     print("  lead |  processor, ms |       wall, ms |    memory, MiB |  bystander, ms | size; ours, then etcd's")
     print(*(each.line() for each in found), sep="\n")
     command = f"{len(found)} rows beside etcd 3.{minor_of(options.etcd)}, from the seed {seed}"
@@ -165,5 +176,7 @@ def survey(options: Options, sheet: Sheet) -> None:
         sheet.add_values(f"{named.replace(':', ',')}{floor}: CPU", "ms",
                          {"ours": each.ours.cpu * 1e3, "etcd": each.etcd.cpu * 1e3}, command,
                          at_most(0.25 if title == "the median row" else 1 / each.aim))
+    if failed:
+        raise RuntimeError(f"these stories have failed: {', '.join(failed)}")
     if different := [each.what for each in found if each.ours.answer != each.etcd.answer]:
         raise RuntimeError(f"the answers differ in {', '.join(different)}")
