@@ -22,5 +22,5 @@ def test_a_change_makes_its_checks_due_and_no_others(path, commands):
 def test_each_check_exists_and_has_a_subject():
     paths = [str(each.relative_to(REPOSITORY)) for top in ("Sources", "conf") for each in (REPOSITORY / top).rglob("*")]
     assert TOOL["due"]([*paths, "Package.swift"]).keys() == TOOL["CHECKS"].keys()
-    known = re.findall(r"^  ([\w-]+)\)", (REPOSITORY / "tools/test").read_text(), re.M)
+    known = re.findall(r"^  ([\w-]+)\)", (REPOSITORY / "tools/test").read_text(), re.MULTILINE)
     assert {each.split()[1] for each in TOOL["CHECKS"] if " " in each} <= set(known)

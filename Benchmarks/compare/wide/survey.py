@@ -150,7 +150,7 @@ def findings(options: Options, plan: dict[str, list[Story]], seed: int) -> tuple
             try:
                 with contextlib.closing(Bystander()) as bystander:
                     found += at_both_sizes(options, interface, story, seed, bystander)
-            except Exception:
+            except Exception:  # noqa: BLE001
                 traceback.print_exc()
                 failed.append(f"{story.__name__} through {interface}")
     return sorted(found, key=lambda each: each.lead / each.aim), failed
