@@ -86,7 +86,7 @@ def maintenance(site: Site) -> None:
     for method in ("Status", "MemberList", "Alarm"):
         site.calls(method, method, many, answer=nothing)
     site.calls("Hash", "Hash", [{}], answer=nothing)
-    site.calls("HashKV", "HashKV", [{}])
+    site.calls("HashKV", "HashKV", [{}], answer=lambda response: (response.hash, response.compact_revision))
     with site.step("Snapshot", floor="SHA-256"):
         assert list(site.caller.stream("Snapshot", [site.caller.encode("Snapshot", {})]))
     site.calls("Defragment", "Defragment", [{}])

@@ -35,7 +35,8 @@ def etcdctl(site: Site) -> None:
     site.command("etcdctl put", *call, "put", "large", stdin=value)
     site.command("etcdctl txn", *call, "txn", stdin=b'\nput large "%b"\n\n\n' % value)
     site.command("etcdctl endpoint status", *call, "endpoint", "status", "-w", "table", answer=lines)
-    site.command("etcdctl endpoint hashkv", *call, "endpoint", "hashkv", answer=lambda printed: printed.split()[1])
+    site.command("etcdctl endpoint hashkv", *call, "endpoint", "hashkv",
+                 answer=lambda printed: printed.split()[1].rstrip(b","))
     site.command("etcdctl member list", *call, "member", "list", answer=lines)
     site.command("etcdctl lock", *call, "lock", "name", "true")
     grant(site, range(1, 1 + inputs.count(1_000)))

@@ -67,6 +67,9 @@ def members(interface: str, binary: str, folder: pathlib.Path) -> Iterator[list[
 def in_front(site: Site, command: str, folder: pathlib.Path) -> Iterator[None]:
     address = f"127.0.0.1:{free_ports(1)[0]}"
     words = [site.server.binary, command, "start", f"--endpoints={site.server.endpoint}", f"--listen-addr={address}"]
+    if command == "grpc-proxy":
+        # etcd 3.5 calls itself there before it serves.
+        words.append(f"--advertise-client-url={address}")
     with subprocess.Popen(words, stderr=subprocess.DEVNULL, cwd=folder) as site.proxy:
         try:
             probe = ["curl", "--silent", "--output", "/dev/null", f"http://{address}/health"]
