@@ -142,6 +142,7 @@ subject(
         tests("EtcdAPITests", ["EtcdAPI", protobuf]),
         tests("FileOwnerTests", ["FileOwner"]),
         tests("GoFlagsTests", ["GoFlags"]),
+        tests("YAMLTests", ["YAML"]),
         tests("NotationTests", ["Notation", "GoFlags"]),
         tests("TerminalTests", ["Terminal", "Wire", arguments]),
         tests("TelemetryTests", ["Telemetry", logging]),

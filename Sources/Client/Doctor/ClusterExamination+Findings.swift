@@ -9,8 +9,12 @@ extension ClusterExamination {
     var findings: [Finding] {
         // Any other command might reach the wrong cluster, or remove a member that holds writes.
         if let split = split() { return [split] }
-        if let foreign = foreignPeers() { return [foreign] + (isServing ? [] : availability().prefix(1)) }
         let own = Self.joined(members.flatMap { $0.findings(leader: leader, etcdctl) })
+        if let foreign = foreignPeers() {
+            // The stray member explains what else is missing, but not a full store or a member's own fault.
+            let outage = isServing ? [] : availability().prefix(1)
+            return [foreign] + outage + (space() + own).filter { $0.severity == .problem }
+        }
         // Versions differ during a move, whose finding says more.
         let move = mixture()
         // Hashes that differ say less than an alarm, or than what the members have found.

@@ -179,7 +179,9 @@ extension UndoPlan {
             if step.exists ? isText(step.present) : step.pair.value.count <= Step.previewSize { garbled += 1 }
         }
         func values(_ count: Int) -> String { count == 1 ? "1 value" : "\(count) values" }
-        return (emptied > 0 ? ["this empties \(values(emptied))"] : [])
+        let mayBeCut = !file.isComplete && (file.prefix != nil || file.isJSON)
+        return (mayBeCut ? ["the file does not end as an export does, and may be cut off"] : [])
+            + (emptied > 0 ? ["this empties \(values(emptied))"] : [])
             + (garbled > 0
                 ? [
                     "this writes \(values(garbled)) that cannot be read as text. "

@@ -117,6 +117,7 @@ def test_an_import_deletes_only_when_asked_spares_leases_and_can_be_undone(store
     before, text = values(store), "prefix: /staging/\nkeys:\n  same: old\n  changed: new\n  added: new\n  lock: new\n"
     plan, said = store.run("import", saved(text), "/app/")
     assert plan.endswith("1 to create, 1 to change, 0 to delete, 1 to keep, 1 unchanged\n") and "--yes" in said
+    assert "may be cut off" in said and "cut off" not in store.run("import", saved(text + "...\n"), "/app/")[1]
     assert "may be cut off" in store.run("import", saved(text), "/app/", "--delete", "--yes", status=1)[1]
     assert values(store) == before
     output = store.run("import", saved(text + "...\n"), "/app/", "--delete", "--yes")[0]

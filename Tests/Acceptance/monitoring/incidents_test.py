@@ -85,7 +85,8 @@ def test_a_follower_is_behind_a_firewall(tmp_path):
 
 
 @pytest.mark.slow
-def test_a_machine_has_founded_a_cluster_of_its_own(tmp_path):
+@pytest.mark.parametrize("is_listed", [True, False])
+def test_a_machine_has_founded_a_cluster_of_its_own(tmp_path, is_listed):
     with unstarted(Cluster()) as cluster:
         stray = cluster.members[0]
         stray.initial = cluster.initial_of([stray])
@@ -100,6 +101,13 @@ def test_a_machine_has_founded_a_cluster_of_its_own(tmp_path):
             # The steps of that page.
             stray.stop()
             shutil.move(stray.data / "d", stray.data / "away")
+            if not is_listed:
+                staying = cluster.members[1]
+                lines = staying.etcdctl("member", "list")[1].splitlines()
+                (line,) = (each for each in lines if stray.peer_url in each)
+                eventually(lambda: staying.etcdctl("member", "remove", line.split(",")[0])[0] == 0)
+                addition = ("member", "add", stray.name, f"--peer-urls={stray.peer_url}")
+                eventually(lambda: staying.etcdctl(*addition)[0] == 0)
             stray.state = "auto"
             stray.start()
             assert is_cured(cluster, prometheus)

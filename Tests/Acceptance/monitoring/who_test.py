@@ -4,6 +4,9 @@ import contextlib
 import json
 import queue
 import re
+import resource
+import socket
+import ssl
 import subprocess
 
 import pytest
@@ -15,7 +18,7 @@ from framework.console.browsing import Gateway
 from framework.members.automatic import start, unstarted
 from framework.members.clusters import Cluster
 from framework.members.servers import ETCDCTL, OURS, Server, eventually
-from framework.security.certificates import SecureCluster, flags, in_memory, make
+from framework.security.certificates import LOCAL, SecureCluster, SecureServer, flags, in_memory, make
 
 ROOT = "--user=root:root"
 
@@ -156,6 +159,39 @@ def test_clients_that_could_not_connect_again_after_a_rotation_or_soon_cannot_ar
         rows = {each["certificate"]: each for each in top(member.client_url, *flags(new, pair), "--connections")
                 ["members"][0]["connections"]}
         assert [rows["short"][field] for field in ("issuer", "calls", "watches")] == ["new-authority", 1, 1]
+
+
+def test_all_of_many_clients_of_a_former_authority_are_found_and_the_list_has_a_bound(tmp_path):
+    old, new = make(tmp_path, "old", days=90), make(tmp_path, "new", days=90)
+    own = make(tmp_path, "own", old, LOCAL, days=90)
+    with SecureServer(old, own).start() as server, contextlib.ExitStack() as stack:
+        context = ssl.create_default_context(cafile=old[0])
+        context.set_alpn_protocols(["h2"])
+
+        def connect(count):
+            for _ in range(count):
+                raw = socket.create_connection(("127.0.0.1", server.client_port))
+                secure = stack.enter_context(context.wrap_socket(raw, server_hostname="localhost"))
+                secure.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0")
+
+        def listed():
+            code, output, _ = run(
+                "etcdctl", f"--endpoints={url}", *flags(new), "top", "--connections", "-wjson", "--limit=0")
+            return json.loads(output)["members"][0] if code == 0 else {"connections": []}
+
+        url, loops = f"https://{server.endpoint}", len(server.threads("loop-"))
+        # More than the event loops check in one second.
+        connect(count := 30 * loops)
+        for made, used in zip(make(tmp_path, "next", new, LOCAL, days=90), own, strict=True):
+            made.rename(used)
+        eventually(lambda: sum("trouble" in each for each in listed()["connections"]) == count)
+        assert 'former authority "old", and can connect again only if it trusts the new one' in texts(url, *flags(new))
+        context.load_verify_locations(new[0])
+        resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+        connect(1024 * loops)
+        seen = eventually(lambda: (now := listed())["connectionCount"] > 1024 * loops + count and now)
+        assert len(seen["connections"]) <= 1024 * loops
+        assert sum("trouble" in each for each in seen["connections"]) == count
 
 
 def test_the_log_has_all_settings_and_doctor_names_the_member_that_differs(tmp_path):

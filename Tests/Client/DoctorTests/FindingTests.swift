@@ -33,6 +33,32 @@ private func full(inUse: Int64, compacted: Int, prefixes: KeyValuePairs<String, 
 }
 
 @Suite struct FindingTests {
+    @Test(arguments: [("3.6.14", true), ("3.7.1", false)])
+    func `raising the version closes the way back only below that of this server`(
+        version: String, closes: Bool
+    ) {
+        var held = cluster([nil])
+        held.members[0].status?.version = version
+        held.members[0].metrics = Metrics(
+            "etcd_cluster_version_held 1\netcd_server_go_version{server_go_version=\"swift\"} 1")
+        #expect(held.mixture()[0].next.contains("closes the way back") == closes)
+    }
+
+    @Test func `a stray member hides no full store`() {
+        var (stray, alarm) = (cluster([nil]), AlarmMember())
+        (alarm.alarm, alarm.memberID) = (.nospace, 1)
+        (stray.alarms, stray.hasRead) = ([alarm], true)
+        stray.members[0].metrics = Metrics("etcd_server_foreign_peers{peers=\"m2\"} 1")
+        #expect(stray.findings.map { $0.text.contains("NOSPACE") } == [false, true])
+    }
+
+    @Test(arguments: [9999, 10_000] as [Int64])
+    func `leases without keys of unknown clients are named from ten thousand on`(count: Int64) {
+        var leaking = cluster([nil])
+        leaking.members[0].usage.leases.keyless = count
+        #expect(leaking.clients().map(\.text) == (count < 10_000 ? [] : ["has 10000 leases without keys"]))
+    }
+
     @Test func `a dead member is to be started even if another one is frozen`() {
         let finding = cluster([nil, .slow, .unreachable]).availability()[0]
         #expect(finding.text.hasPrefix("has no majority: "))

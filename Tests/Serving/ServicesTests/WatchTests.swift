@@ -344,6 +344,20 @@ private final class TestStream {
         #expect(try stream.lines() == Array(repeating: "-1 r1", count: 50))
     }
 
+    @Test func `progress requests that each need a look are put off beyond the share of a tick`() throws {
+        let member = try TestMember()
+        let stream = TestStream(member)
+        for _ in 0..<WatchStream.looksPerTick / 16 { try stream.create("k") }
+        for _ in 0..<50 {
+            try stream.create("k")
+            try stream.requestProgress()
+        }
+        let atOnce = try stream.lines().count { $0 == "-1 r1" }
+        #expect((1...17).contains(atOnce))
+        member.advance(.milliseconds(50))
+        #expect(try stream.lines() == Array(repeating: "-1 r1", count: 50 - atOnce))
+    }
+
     @Test func `idle watchers that ask for it are told the revision each interval`() throws {
         let member = try TestMember { $0.progressInterval = .seconds(1) }
         let stream = TestStream(member)
