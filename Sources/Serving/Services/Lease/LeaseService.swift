@@ -12,6 +12,8 @@ import Wire
 final class LeaseService {
     /// The bytes that a lease counts against the quota.
     private static let leaseCost = 64
+    /// At this size `holders` is emptied.
+    private static let holdersMax = 1024
 
     let context: ServicesContext
     let responder: Responder
@@ -22,8 +24,8 @@ final class LeaseService {
     private var appliedAtTick = LogIndex(0)
     /// Saves a system call for each grant. The id of a lease is no secret: etcd counts them up.
     private var ids = SeededGenerator(seed: .random(in: .min ... .max))
-    /// Leases that one client grants in a row share this.
-    private var lastHolder: LeaseHolder?
+    /// The leases of one connection share their holder, which is kept here by its address.
+    private var holders: [String: LeaseHolder] = [:]
 
     init(
         _ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests, _ access: Access
@@ -66,11 +68,10 @@ final class LeaseService {
     func holder(of call: GRPCCall) -> LeaseHolder {
         let user = context.auth.isEnabled ? (try? access.identity(of: call).user) ?? [] : []
         let (certificate, remote) = (call.peerCommonName ?? [], call.account?.remote ?? call.peer)
-        if let last = lastHolder, last.remote == remote, last.user == user, last.certificate == certificate {
-            return last
-        }
+        if let known = holders[remote], known.user == user, known.certificate == certificate { return known }
+        if holders.count == Self.holdersMax { holders.removeAll(keepingCapacity: true) }
         let holder = LeaseHolder(user: user, certificate: certificate, remote: remote)
-        lastHolder = holder
+        holders[remote] = holder
         return holder
     }
 
