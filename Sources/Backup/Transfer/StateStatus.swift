@@ -27,6 +27,8 @@ package struct StateStatus: Equatable, Sendable {
         package var bytes: UInt64 = 0
 
         package init() {}
+
+        fileprivate mutating func add(_ size: UInt64) { (records, bytes) = (records + 1, bytes + size) }
     }
 
     /// Reads all of `source`; `progress` gets the bytes of the records so far.
@@ -54,8 +56,7 @@ package struct StateStatus: Equatable, Sendable {
             }
             status.totalKeys += 1
             let bytes = UInt64(key.byteCount + value.byteCount)
-            status.buckets[bucket, default: Count()].records += 1
-            status.buckets[bucket, default: Count()].bytes += bytes
+            status.buckets[bucket, default: Count()].add(bytes)
             if bucket == .key, let revision = EtcdRevisionKey(etcd: key) {
                 status.revision = revision.main
                 live.apply(value, isDeletion: revision.isTombstone)
@@ -66,10 +67,12 @@ package struct StateStatus: Equatable, Sendable {
                 let version = ClusterVersion(String(decoding: copy(of: value), as: UTF8.self))
                 if let version, version >= .v3_6 { status.version = version.text }
             }
+            // Telling it reads the clock.
+            if (done + bytes) >> 16 != done >> 16 { progress(done + bytes) }
             done += bytes
-            progress(done)
             return true
         }
+        progress(done)
         for name in names { hash(name) }
         if status.version != nil { status.totalKeys = live.count }
         status.totalSize = source.boltFile.map { $0.meta.highWater * UInt64($0.meta.pageSize) } ?? source.size
@@ -89,7 +92,10 @@ private struct LiveKeys {
     mutating func apply(_ record: borrowing RawSpan, isDeletion: Bool) {
         var cursor = WireCursor()
         guard let field = try? cursor.next(in: record), case .bytes(let key) = field.value else { return }
-        let hash = copy(of: record.extracting(key)).hashValue
+        var hasher = Hasher()
+        // The buffer does not leave the closure.
+        unsafe record.extracting(key).withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
+        let hash = hasher.finalize()
         if isDeletion { hashes.remove(hash) } else { hashes.insert(hash) }
     }
 }

@@ -239,6 +239,12 @@ struct BoltPage {
 
     /// Bytewise order of two ranges of the page.
     private func precedes(_ left: Range<Int>, _ right: Range<Int>) -> Bool {
-        bytes[left].lexicographicallyPrecedes(bytes[right])
+        // Both ranges were checked against the bytes.
+        let order = unsafe bytes.withUnsafeBytes { all in
+            guard let base = all.baseAddress else { return Int32(0) }
+            return unsafe memcmp(
+                base + left.lowerBound, base + right.lowerBound, min(left.count, right.count))
+        }
+        return order == 0 ? left.count < right.count : order < 0
     }
 }

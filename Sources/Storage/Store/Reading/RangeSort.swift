@@ -13,6 +13,8 @@ final class RangeSort {
         var ordinal: UInt32
         /// Whether it ties with the entry before it in its run, and so to follow that in a merge.
         var isTied = false
+        /// It decides most comparisons of a merge.
+        var lead: Sorting.Lead
         /// Only a sort by value has one.
         var excerpt: ValueExcerpt?
     }
@@ -86,15 +88,19 @@ final class RangeSort {
         }
         cut()
         (seenCount, portionCount) = (seenCount + portion.count, portionCount + 1)
-        var run = keys.map {
-            Entry(match: selection.matches[$0.ordinal - first], ordinal: UInt32($0.ordinal))
+        var run: [Entry] = []
+        run.reserveCapacity(keys.count)
+        if sorting.target == .value, reference == nil {
+            reference = keys.first?.valuePrefix(Self.referenceSizeMax)
         }
-        for place in keys.indices {
-            run[place].isTied = place > 0 && sorting.compare(keys[place - 1], keys[place]) == 0
-            guard sorting.target == .value else { continue }
-            let reference = reference ?? keys[place].valuePrefix(Self.referenceSizeMax)
-            self.reference = reference
-            run[place].excerpt = keys[place].excerpt(beside: reference)
+        let reference = reference
+        for (place, key) in keys.enumerated() {
+            let (lead, excerpt) = reference.map(key.excerpt) ?? (key.lead, nil)
+            run.append(
+                Entry(
+                    match: selection.matches[key.ordinal - first], ordinal: UInt32(key.ordinal),
+                    isTied: place > 0 && sorting.compare(keys[place - 1], key) == 0, lead: lead,
+                    excerpt: excerpt))
         }
         push(run)
     }
@@ -114,41 +120,54 @@ final class RangeSort {
         let (view, limits) = (try step.select([], wantsKeys: false), step.limits)
         defer { withExtendedLifetime(view) {} }
         var (second, first) = (runs.removeLast(), runs.removeLast())
-        let (start, length) = (merged.count, min(runMax, merged.count + first.count + second.count))
-        merged.reserveCapacity(length)
+        var output = exchange(&merged, with: [])
+        let (start, length) = (output.count, min(runMax, output.count + first.count + second.count))
+        output.reserveCapacity(length)
+        var (a, b) = (first.startIndex, second.startIndex)
         // Counted in bytes. Entries are compared in a small part of the time in which a value is found.
         var bytes = 0
+        let (bytesEach, bytesMax, isDescending) = (
+            1 + limits.unitBytes / 16, limits.portionBytes, sorting.isDescending
+        )
         defer {
             step.work += bytes / limits.unitBytes
-            if merged.count == length { push(exchange(&merged, with: [])) } else { runs += [first, second] }
-        }
-        while merged.count < length, bytes < limits.portionBytes {
-            bytes += 1 + limits.unitBytes / 16
-            // Of pairs that tie, those of the first run have the lower keys.
-            var isFirst = second.isEmpty || first.first?.isTied == true
-            if let a = first.first, let b = second.first, !a.isTied, !b.isTied {
-                let order: Int
-                do throws(MVCCError) { order = try compare(a, b, in: view, step, read: &bytes) } catch {
-                    // `DiskWait` counts the attempts that get no further.
-                    if case .notInMemory = error, merged.count > start { return }
-                    throw error
-                }
-                if order == 0 { second[second.startIndex].isTied = true }
-                isFirst = sorting.isDescending ? order >= 0 : order <= 0
+            if output.count == length {
+                push(output)
+            } else {
+                (merged, runs) = (output, runs + [first[a...], second[b...]])
             }
-            merged.append(isFirst ? first.removeFirst() : second.removeFirst())
+        }
+        while output.count < length, bytes < bytesMax {
+            bytes += bytesEach
+            // Of pairs that tie, those of the first run have the lower keys.
+            var isFirst = b == second.endIndex || a < first.endIndex && first[a].isTied
+            if !isFirst, a < first.endIndex, !second[b].isTied {
+                var order = first[a].lead.compare(to: second[b].lead)
+                if order == 0, sorting.target == .value {
+                    do throws(MVCCError) {
+                        order = try compare(first[a], second[b], in: view, step, read: &bytes)
+                    } catch {
+                        // `DiskWait` counts the attempts that get no further.
+                        if case .notInMemory = error, output.count > start { return }
+                        throw error
+                    }
+                }
+                if order == 0 { second[b].isTied = true }
+                isFirst = isDescending ? order >= 0 : order <= 0
+            }
+            output.append(isFirst ? first[a] : second[b])
+            if isFirst { a += 1 } else { b += 1 }
         }
     }
 
-    /// As `Sorting.compare`. If it has to read the values, it adds their cost to `bytes`.
+    /// As `Sorting.compare`, for values with the same lead. If it has to read the values, it adds their cost
+    /// to `bytes`.
     private func compare(
         _ a: Entry, _ b: Entry, in view: Selection, _ step: ReadStep, read bytes: inout Int
     ) throws(MVCCError) -> Int {
-        if let own = a.excerpt, let other = b.excerpt {
-            if let order = own.compare(to: other) { return order }
-            try step.context.reader.require([a.match, b.match])
-            bytes += 2 * step.limits.unitBytes + a.match.fieldSize + b.match.fieldSize
-        }
+        if let own = a.excerpt, let other = b.excerpt, let order = own.compare(to: other) { return order }
+        try step.context.reader.require([a.match, b.match])
+        bytes += 2 * step.limits.unitBytes + a.match.fieldSize + b.match.fieldSize
         return try sorting.compare(key(of: a, in: view), key(of: b, in: view))
     }
 

@@ -5,9 +5,20 @@ import MVCC
 /// Ties keep the order of the keys, also when descending. (etcd's sort is not stable; for the few pairs
 /// for which it is, the result is the same.)
 struct Sorting: Equatable {
+    /// Pairs whose leads differ are in the order of those. Only values can differ behind equal ones.
+    struct Lead {
+        var rank: Int64
+        var head: UInt64 = 0
+
+        @inline(__always) func compare(to other: Lead) -> Int {
+            if rank != other.rank { return rank < other.rank ? -1 : 1 }
+            return head < other.head ? -1 : head > other.head ? 1 : 0
+        }
+    }
+
     /// What a pair is sorted by. The selection holds the value, so a key is valid only within one step.
     @safe struct Key {
-        fileprivate var number: Int64 = 0
+        fileprivate(set) var lead = Lead(rank: 0)
         fileprivate var value = unsafe UnsafeRawBufferPointer(start: nil, count: 0)
         fileprivate var key = unsafe UnsafeRawBufferPointer(start: nil, count: 0)
         /// The place of the pair in the order of the keys.
@@ -18,8 +29,8 @@ struct Sorting: Equatable {
         /// The first bytes of the value.
         func valuePrefix(_ count: Int) -> [UInt8] { unsafe Array(value.prefix(count)) }
 
-        func excerpt(beside reference: [UInt8]) -> ValueExcerpt {
-            unsafe reference.withUnsafeBytes { unsafe ValueExcerpt(value, beside: $0, key: key) }
+        func excerpt(beside reference: [UInt8]) -> (Lead, ValueExcerpt?) {
+            unsafe reference.withUnsafeBytes { unsafe ValueExcerpt.make(value, beside: $0, key: key) }
         }
     }
 
@@ -42,14 +53,15 @@ struct Sorting: Equatable {
     func key(of match: Match, ordinal: Int, in selection: Selection) throws(MVCCError) -> Key {
         var key = Key(ordinal)
         switch target {
-        case .key: key.number = Int64(ordinal)
-        case .version: key.number = match.version
-        case .create: key.number = match.createRevision
-        case .mod: key.number = match.modRevision
+        case .key: key.lead.rank = Int64(ordinal)
+        case .version: key.lead.rank = match.version
+        case .create: key.lead.rank = match.createRevision
+        case .mod: key.lead.rank = match.modRevision
         case .value:
             let record = try unsafe selection.hold(match)
             guard let pair = unsafe StoredPair(RawSpan(_unsafeBytes: record)) else { break }
             unsafe key.value = UnsafeRawBufferPointer(rebasing: record[pair.value])
+            key.lead.head = unsafe sortingHead(key.value, after: 0)
             if keepsKeys { unsafe key.key = UnsafeRawBufferPointer(rebasing: record[pair.key]) }
         }
         return key
@@ -57,7 +69,8 @@ struct Sorting: Equatable {
 
     /// Negative, zero or positive, as an ascending order has `a` before, with or behind `b`.
     func compare(_ a: Key, _ b: Key) -> Int {
-        guard target == .value else { return a.number < b.number ? -1 : a.number > b.number ? 1 : 0 }
+        let order = a.lead.compare(to: b.lead)
+        guard order == 0, target == .value else { return order }
         return unsafe KeyRange.compare(RawSpan(_unsafeBytes: a.value), RawSpan(_unsafeBytes: b.value))
     }
 

@@ -7,37 +7,33 @@ import MVCC
 struct ValueExcerpt {
     private static let sizeMax = 120
 
-    /// It grows with the bytes in common among the values below the reference, and falls among the others.
-    private let rank: Int
-    /// The first of `bytes`, which decide most comparisons without a look at other memory.
-    private let head: UInt64
     /// The excerpt, and behind it the key if that was given.
     private let bytes: [UInt8]
     private let size: Int
 
-    init(
+    /// The rank of the lead grows with the bytes in common among the values below the reference, and falls
+    /// among the others. Its head has the first bytes of the excerpt.
+    static func make(
         _ value: UnsafeRawBufferPointer, beside reference: UnsafeRawBufferPointer, key: UnsafeRawBufferPointer
-    ) {
+    ) -> (Sorting.Lead, ValueExcerpt) {
         let shared = unsafe sharedSize(value, reference, atMost: value.count)
         let isBelow =
             unsafe shared < reference.count && (shared == value.count || value[shared] < reference[shared])
-        rank = isBelow ? shared : .max - shared
-        head = unsafe sortingHead(value, after: shared)
-        size = min(value.count - shared, Self.sizeMax)
+        let lead = unsafe Sorting.Lead(
+            rank: Int64(isBelow ? shared : .max - shared), head: sortingHead(value, after: shared))
+        let size = min(value.count - shared, Self.sizeMax)
         var bytes: [UInt8] = []
         bytes.reserveCapacity(size + key.count)
         unsafe bytes += UnsafeRawBufferPointer(rebasing: value[shared..<shared + size])
         if key.count <= Self.sizeMax { unsafe bytes += key }
-        self.bytes = bytes
+        return (lead, ValueExcerpt(bytes: bytes, size: size))
     }
 
     /// Nil if the key was not given, or is long.
     var key: ArraySlice<UInt8>? { bytes.count > size ? bytes[size...] : nil }
 
-    /// As `Sorting.compare`. It is nil if only the whole values can tell.
+    /// As `Sorting.compare`, for values with the same lead. It is nil if only the whole values can tell.
     func compare(to other: ValueExcerpt) -> Int? {
-        if rank != other.rank { return rank < other.rank ? -1 : 1 }
-        if head != other.head { return head < other.head ? -1 : 1 }
         let (own, others) = (bytes, other.bytes)
         let order = unsafe KeyRange.compare(
             own.span.bytes.extracting(first: size), others.span.bytes.extracting(first: other.size))
