@@ -1,6 +1,5 @@
 import Backend
 import Bolt
-import CPlatform
 import Journal
 import MVCC
 import Terminal
@@ -61,27 +60,24 @@ package struct DatabaseDump {
     /// The hash of Maintenance.Hash.
     package func hash() throws(Failure) {
         var names = ArraySlice(try transfer { () throws(TransferError) in try source.bucketNames() })
-        var hash: UInt32 = 0
-        func add(_ bytes: [UInt8]) {
-            // The buffer does not leave the closure.
-            hash = unsafe bytes.withUnsafeBytes { unsafe platform_crc32c(hash, $0.baseAddress, $0.count) }
+        var hash = ContentChecksum()
+        func add(_ name: String) {
+            let bytes = Array(name.utf8)
+            // The span does not outlive the bytes.
+            unsafe hash.add(bytes.span.bytes)
         }
         try transfer { () throws(TransferError) in
             try source.forEach { bucket, key, value in
-                while let name = names.first, name <= bucket.name {
-                    add(Array(name.utf8))
-                    names.removeFirst()
-                }
-                let key = key.copied()
-                if bucket == .meta, MetaKey.unhashed.contains(key) { return true }
-                add(key)
-                add(value.copied())
+                while let name = names.first, name <= bucket.name { add(names.removeFirst()) }
+                if bucket == .meta, MetaKey.unhashed.contains(key.copied()) { return true }
+                hash.add(key)
+                hash.add(value)
                 return true
             }
         }
-        for name in names { add(Array(name.utf8)) }
+        for name in names { add(name) }
         output.line("db path: \(path)")
-        output.line("Hash: \(hash)")
+        output.line("Hash: \(hash.value)")
     }
 
     /// How the file is filled. Answers false when a bbolt file is damaged; each damage is a line.
