@@ -62,10 +62,10 @@ RECORDED = {
     "tls": Group("One member with TLS, beside etcd and beside itself without.", secure.price),
     "transactions": Group("Txn, and Range of 1000 keys, on one member.", one_member.transactions_and_ranges),
     "fan-out": Group("Many watchers.", watches.fan_out),
+    "wide": cold_group("Each feature through each interface, at two sizes.", survey),
 }
 # These run only when --only names them, and only print their rows.
 ON_REQUEST = {
-    "wide": cold_group("Each feature through each interface, at two sizes.", survey),
     "compressed-reads": Group("What compression costs the calls at one member.", storage_compression.reads),
     "lasting-full": Group("Puts of a Pod's size as fast as they go, for three minutes, on one member.", lasting.pods),
     "wear": Group("What the disk of three quiet members sees.", disks.wear, through=ALL),

@@ -84,7 +84,9 @@ def pages(groups: dict[str, Any]) -> dict[str, str]:
     """The page and the chart, by the names of their files."""
     machine = next(iter(groups.values()))["machine"]
     rows = [(name, row) for name, group in groups.items() for row in group["rows"]]
-    headlines = [(each, name, row) for each in HEADLINES for name, row in rows if row.what == each.what]
+    headlines = [
+        (each._replace(title=title), name, row)
+        for each in HEADLINES for name, row in rows if (title := each.title_for(row))]
     parts = [HEAD.format(**machine), "| what | ours | etcd | ratio |", "|---|---|---|---|"]
     parts += [f"| [{each.title}](#{name}) | {cells(row)} |" for each, name, row in headlines]
     parts.append(METHOD.format(**machine))

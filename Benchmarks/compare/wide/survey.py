@@ -168,15 +168,16 @@ def survey(options: Options, sheet: Sheet) -> None:
     found, failed = findings(options, PLAN, seed)
     print("  lead |  processor, ms |       wall, ms |    memory, MiB |  bystander, ms | size; ours, then etcd's")
     print(*(each.line() for each in found), sep="\n")
-    command = f"{len(found)} rows beside etcd 3.{minor_of(options.etcd)}, from the seed {seed}"
+    missed, minor = sum(each.lead < each.aim for each in found), minor_of(options.etcd)
+    command = f"{len(found)} rows, of which {missed} miss their aim, from the seed {seed}, beside etcd 3.{minor}"
     by_lead = sorted(found, key=lambda each: each.lead)
     shown = {"the worst row": by_lead[0], "the best row": by_lead[-1],
              "the median row": by_lead[statistics.median_low(range(len(by_lead)))]}
     shown |= {each.what: each for each in found if each.lead < 2 and each.factor == FACTORS[-1]}
     for title, each in shown.items():
         floor = f", bound by {each.ours.floor}" if each.ours.floor else ""
-        named = title if title == each.what else f"{title} ({each.what})"
-        sheet.add_values(f"{named.replace(':', ',')}{floor}: CPU", "ms",
+        named = title + floor if title == each.what else f"{title} ({each.what}{floor})"
+        sheet.add_values(f"{named.replace(':', ',')}: CPU", "ms",
                          {"ours": each.ours.cpu * 1e3, "etcd": each.etcd.cpu * 1e3}, command,
                          at_most(0.25 if title == "the median row" else 1 / each.aim))
     if failed:
