@@ -8,7 +8,7 @@ from rows import Row, amount
 
 WIDTH, BARS_LEFT, BARS_WIDTH, FIGURE_HEIGHT, MARGIN = 720, 110, 310, 68, 14
 COLOURS = ("#0b6bcb", "#9aa4af")
-SETTINGS = "Defaults, but both have --memory-mlock, a port of their own for HTTP, and kubeadm's --snapshot-count."
+SETTINGS = "Defaults, but both have --memory-mlock, a larger quota, and with TLS a port of their own for HTTP."
 
 
 class Headline(typing.NamedTuple):
