@@ -49,9 +49,9 @@ HEADLINES = [
     Headline("From a reboot to a list of 300 MB: one member", "30,000 values of 10,000 bytes, rebooted: a list", True),
     Headline("Start after a crash, with a million keys", "start after kill -9, 1,000,000 keys"),
     Headline("Until a new member with 300 MB serves", "a new member with 300 MB: serves after"),
-    Headline("Processor time, our best row: {}", "the best row ({}): CPU", True),
-    Headline("Processor time, the median row: {}", "the median row ({}): CPU"),
-    Headline("Processor time, our worst row: {}", "the worst row ({}): CPU", True),
+    Headline("Processor time, our best case: {}", "the best row ({}): CPU", True),
+    Headline("Processor time, the median case: {}", "the median row ({}): CPU"),
+    Headline("Processor time, our worst case: {}", "the worst row ({}): CPU", True),
 ]
 
 
@@ -68,7 +68,7 @@ def svg(figures: dict[str, Row], etcd: str) -> str:
     for place, (title, row) in enumerate(figures.items()):
         top, better = MARGIN + place * FIGURE_HEIGHT, "more" if row.is_rate else "less"
         lines += [
-            text(MARGIN, top + 12, title, ' font-weight="bold"'),
+            text(MARGIN, top + 12, f"\n{title}\n", ' font-weight="bold"'),
             text(WIDTH - MARGIN, top + 12, f"{better} is better", ' text-anchor="end" fill="#59636e"')]
         largest = max(row.median(row.ours), row.median(row.other)) or 1
         for side, (name, values) in enumerate((("swift-etcd", row.ours), (etcd, row.other))):
