@@ -21,12 +21,17 @@ __all__ = ["shim"]
 MIB = 1 << 20
 
 
-def load(endpoints, total, size, *more, keys=None, clients=100):
+def load(endpoints, total, size, *more, keys=None, clients=100, content="kubernetes"):
     code, out, err = run(
         "benchmark", "--endpoints", endpoints, "put", f"--total={total}", f"--val-size={size}", "--sequential-keys",
-        f"--key-space-size={keys or total}", f"--clients={clients}", "--conns=6", "--val-content=kubernetes", *more,
+        f"--key-space-size={keys or total}", f"--clients={clients}", "--conns=6", f"--val-content={content}", *more,
         timeout=600)
     assert code == 0 and "Error distribution" not in out, out + err
+
+
+def fill(server, megabytes):
+    """The values do not compress, so they take as much room in the database and in the WAL."""
+    load(server.endpoint, megabytes * 10, 100_000, clients=10, content="encrypted")
 
 
 @contextlib.contextmanager
@@ -111,7 +116,7 @@ def test_what_a_member_applies_ahead_of_its_hung_disk_stays_within_its_limit(shi
 
 def test_a_database_is_rebuilt_from_a_wal_that_is_larger_than_the_limit():
     with memory_cap(128) as prefix, Server(OURS) as server:
-        load(server.start(prefix=prefix).endpoint, 1700, 100_000, clients=10)
+        fill(server.start(prefix=prefix), 170)
         server.stop()
         database(server).unlink()
         assert Client(server.start(prefix=prefix).endpoint).maintenance(
@@ -123,7 +128,7 @@ def test_a_rebuild_that_was_killed_goes_on_within_the_limit():
         load(server.start().endpoint, 100, 100_000)
         server.stop()
         unfinished = database(server).read_bytes()
-        load(server.start().endpoint, 1700, 100_000, clients=10)
+        fill(server.start(), 170)
         server.stop()
         database(server).write_bytes(unfinished)
         assert Client(server.start(prefix=prefix).endpoint).maintenance(
@@ -141,7 +146,8 @@ def test_with_locked_memory_what_a_burst_has_taken_is_given_back():
 @pytest.mark.parametrize(("megabytes", "limit"), [(150, 128), pytest.param(400, 300, marks=pytest.mark.slow)])
 def test_of_a_database_beyond_the_limit_only_a_part_is_locked(megabytes, limit):
     with memory_cap(limit) as prefix, Server(OURS, "--memory-mlock") as server:
-        load(server.start(prefix=prefix).endpoint, megabytes * 10, 100_000, clients=10)
+        fill(server.start(prefix=prefix), megabytes)
+        eventually(lambda: database(server).stat().st_size > limit * MIB)
         server.kill()
         client = Client(server.start(prefix=prefix).endpoint)
         assert client.maintenance("HashKV", message("HashKVRequest")(), timeout=60).header.revision > megabytes * 10
