@@ -1,5 +1,7 @@
 """Years of leases, and of the locks and campaigns that rest on them, leave nothing behind."""
 
+import time
+
 from framework.members.servers import eventually
 from framework.years.ageing import AgeingCluster
 from framework.years.calls import FOREVER, call, grant, in_batches, put
@@ -53,8 +55,10 @@ def test_leases_that_expire(tmp_path):
             return len(call(cluster.client, "Lease", "LeaseLeases").result().leases)
 
         def have_expired():
-            # A member takes a longer jump for a stall, which does not count against leases.
+            # A jump is like a stall: only its first half second counts against leases, and only if every
+            # event loop has had a tick since the jump before.
             cluster.let_pass(1)
+            time.sleep(0.15)
             return count() == lasting
 
         def abandon(times):
