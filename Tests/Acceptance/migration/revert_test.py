@@ -99,6 +99,14 @@ def test_what_cannot_work_is_refused_and_changes_nothing(tmp_path):
         assert count_keys(server.start()) == 1
 
 
+def stops_right_after_a_put(member):
+    """A later entry that it has not applied, such as its own publication, would also hide replaced ones from etcd."""
+    run(member.start(), "put kept 1")
+    member.stop()
+    dump = subprocess.check_output([f"{PROGRAMS}/etcd-dump-logs", member.data / "d"], text=True)
+    return 'put:<key:"kept"' in [line for line in dump.splitlines() if "\tnorm\t" in line][-1]
+
+
 def test_entries_that_a_new_leader_has_replaced_do_not_come_back():
     with Cluster(binary=REAL) as cluster:
         member = cluster.members[0]
@@ -122,8 +130,7 @@ def test_entries_that_a_new_leader_has_replaced_do_not_come_back():
             each.start(wait=False)
         # Until an entry of the new term is committed, the old leader could win the next election.
         run(cluster.leader(), "put kept 1")
-        run(old.start(), "put kept 1")
-        old.stop()
+        eventually(lambda: stops_right_after_a_put(old))
         code, _, err = revert(old, JUDGE)
         assert code == 1 and "more writes" in err
         put_many(old.start(), 40)
