@@ -118,7 +118,8 @@ def test_top_says_that_etcd_does_not_count():
 
 @pytest.mark.slow
 def test_many_large_puts_at_once_are_all_answered_in_little_memory():
-    with Server(OURS, "--max-inflight-bytes=8388608").start() as server:
+    # Compression would take a buffer for each event loop out of the budget.
+    with Server(OURS, "--max-inflight-bytes=8388608", "--storage-compression=none").start() as server:
         before = server.memory()[0]
         clients = [Client(server.endpoint, OWN_CONNECTION) for _ in range(2)]
         calls = begin(clients[0], "KV/Put", PUT(key=b"large", value=b"v" * (1 << 20)), 300)
