@@ -118,8 +118,7 @@ def test_top_says_that_etcd_does_not_count():
 
 @pytest.mark.slow
 def test_many_large_puts_at_once_are_all_answered_in_little_memory():
-    # Compression would take a buffer for each event loop out of the budget.
-    with Server(OURS, "--max-inflight-bytes=8388608", "--storage-compression=none").start() as server:
+    with Server(OURS, "--max-inflight-bytes=8388608").start() as server:
         before = server.memory()[0]
         clients = [Client(server.endpoint, OWN_CONNECTION) for _ in range(2)]
         calls = begin(clients[0], "KV/Put", PUT(key=b"large", value=b"v" * (1 << 20)), 300)
@@ -127,7 +126,8 @@ def test_many_large_puts_at_once_are_all_answered_in_little_memory():
         clients[1].kv("Put", PUT(key=b"modest", value=b"v" * 100_000))
         assert not all(each.done() for each in calls)
         member = top(server)["members"][0]
-        assert member["inflightBytes"] <= member["inflightBytesMax"] == 8 << 20
+        expansion_buffers = len(server.threads("loop")) * (288 << 10)
+        assert member["inflightBytes"] <= member["inflightBytesMax"] == (8 << 20) - expansion_buffers
         peak = 0
         for each in calls:
             each.result()
