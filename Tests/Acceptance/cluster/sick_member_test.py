@@ -22,7 +22,7 @@ from framework.faults.hanging_disks import HangingCluster, shim
 from framework.faults.lost_state import QUICK, crash, fill
 from framework.faults.relays import run
 from framework.host.cloud_volumes import cloud_volume, delayed
-from framework.host.page_cache import database, major_faults, unmap_database
+from framework.host.page_cache import database, is_at_disk, unmap_database
 from framework.members.clusters import Cluster, NamespaceCluster, in_own_network
 from framework.members.metrics import Metrics
 from framework.members.servers import eventually
@@ -158,13 +158,13 @@ def test_a_page_that_is_evicted_from_a_hung_volume_fails_no_call(program):
         write_old_key(sick)
         with steady_clients(program, cluster, sick) as clients, delayed(sick.data.parent, math.inf):
             time.sleep(NOTICE_SECONDS)
-            began, faults = time.time(), major_faults(sick, "loop")
+            began = time.time()
             evict_old_key(sick)
             for _ in range(12):
                 assert "x" * 20_000 in run(cluster.leader(), "get", "old", "--endpoints", sick.client_url)
             assert_served(clients.of_all, clients.of_sound, since=began)
             assert 'etcd_server_sends_clients_on{reason="disk"} 1' in sick.get("/metrics")[1]
-            assert major_faults(sick, "loop") == faults
+            eventually(lambda: not is_at_disk(sick, "loop"))
 
 
 def write_old_key(member):

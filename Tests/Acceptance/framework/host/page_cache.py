@@ -45,4 +45,13 @@ def cached_bytes(*paths: pathlib.Path) -> int:
 
 def major_faults(server: Server, thread: str) -> int:
     """How often the threads whose names begin so have waited for a page of a file."""
-    return sum(int((task / "stat").read_text().rpartition(")")[2].split()[9]) for task in server.threads(thread))
+    return sum(int(fields[9]) for fields in thread_stats(server, thread))
+
+
+def is_at_disk(server: Server, thread: str) -> bool:
+    """Whether one of them waits for a disk now. `major_faults` counts a wait only when it has ended."""
+    return any(fields[0] == "D" for fields in thread_stats(server, thread))
+
+
+def thread_stats(server: Server, thread: str) -> list[list[str]]:
+    return [(task / "stat").read_text().rpartition(")")[2].split() for task in server.threads(thread)]
