@@ -73,6 +73,7 @@ final class SnapshotRig {
     struct GivenUp: Error {}
 
     let disk: SimulatedDisk
+    let lines = LoggedLines()
     var worker: SnapshotWorker
     private(set) var cost = SnapshotCost()
     var outbox = Outbox()
@@ -91,10 +92,9 @@ final class SnapshotRig {
         self.disk = disk
         try directory.removeTemporaries()
         let newest = try directory.newest(among: directory.snapshots(), scrutiny: .ends).snapshot?.metadata
-        let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         worker = SnapshotWorker(
             directory: directory, checkpoint: newest?.id.index ?? LogIndex(0), newest: newest,
-            snapshotsMax: snapshotsMax, watch: watch, logger: logger)
+            snapshotsMax: snapshotsMax, watch: watch, logger: lines.logger)
     }
 
     func tell(_ input: SnapshotInput) {

@@ -179,6 +179,18 @@ private final class SmallMember {
         #expect(try member.snapshotCount == 1 && member.canRebuild)
     }
 
+    @Test(arguments: [false, true])
+    func `a deleted snapshot is reported once, whoever finds that first`(isInspected: Bool) throws {
+        let member = try SmallMember()
+        try member.write(21, at: 8)
+        try member.rig.disk.remove(member.rig.worker.directory.path(of: #require(member.rig.worker.base)))
+        if isInspected { _ = member.rig.worker.inspect() }
+        try member.pass(.seconds(1))
+        _ = member.rig.worker.inspect()
+        #expect(member.rig.lines.take().count { $0 == "snapshot is missing; a new one is made" } == 1)
+        #expect(member.files == [21, 21])
+    }
+
     @Test func `a write that finds no space takes that of the spares`() throws {
         let member = try SmallMember()
         try member.write(126, at: 8)

@@ -105,7 +105,7 @@ package struct SnapshotWorker {
     package mutating func look(into outbox: inout Outbox) {
         let (base, held) = (base, peers.held)
         watch?.look(base: base, held: held)
-        if let base, watch?.hasLost(base) == true { peers.forgetNewest() }
+        if let base, watch?.hasLost(base) == true { forget(missing: base) }
         directory.limitGrowth(maxSnapshots: snapshotsMax)
         if let growth = watch?.growthMax { directory.growthMax = min(directory.growthMax, growth) }
         guard !isUnderWay else { return }
@@ -133,17 +133,19 @@ package struct SnapshotWorker {
                     "another program has renamed a snapshot; it has its name again",
                     metadata: ["path": "\(path)"])
             }
-            if let base, try !directory.snapshots().contains(base) {
-                logger.warning(
-                    "snapshot is missing; a new one is made",
-                    metadata: ["path": "\(directory.path(of: base))"])
-                peers.forgetNewest()
-            }
+            if let base, try !directory.snapshots().contains(base) { forget(missing: base) }
             return try directory.damaged().count
         } catch {
             logger.error("failed to inspect the snapshots", metadata: ["error": "\(error)"])
             return 0
         }
+    }
+
+    /// Somebody has deleted the newest file, or the member has purged it for its space.
+    private mutating func forget(missing base: EntryID) {
+        logger.warning(
+            "snapshot is missing; a new one is made", metadata: ["path": "\(directory.path(of: base))"])
+        peers.forgetNewest()
     }
 
     /// The file that was due is complete on disk.
