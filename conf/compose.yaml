@@ -3,7 +3,7 @@
 name: etcd
 
 x-member: &member
-  image: localhost/swift-etcd/etcd:1.6.0
+  image: localhost/swift-etcd/etcd:1.7.0
   pull_policy: never
   restart: unless-stopped
   read_only: true

@@ -113,7 +113,7 @@ spec:
                     app.kubernetes.io/name: etcd
       containers:
         - name: etcd
-          image: "localhost/swift-etcd/etcd:1.6.0"
+          image: "localhost/swift-etcd/etcd:1.7.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
