@@ -155,24 +155,30 @@ def test_a_whole_volume_that_hangs_with_the_log_file_on_it_fails_no_call(program
 def test_a_page_that_is_evicted_from_a_hung_volume_fails_no_call(program):
     with on_cloud_volumes() as cluster:
         sick = cluster.followers()[0]
-        write_old_key(sick)
+        value = write_old_key(sick)
         with steady_clients(program, cluster, sick) as clients, delayed(sick.data.parent, math.inf):
             time.sleep(NOTICE_SECONDS)
             began = time.time()
             evict_old_key(sick)
             for _ in range(12):
-                assert "x" * 20_000 in run(cluster.leader(), "get", "old", "--endpoints", sick.client_url)
+                assert value in run(cluster.leader(), "get", "old", "--endpoints", sick.client_url)
             assert_served(clients.of_all, clients.of_sound, since=began)
             assert 'etcd_server_sends_clients_on{reason="disk"} 1' in sick.get("/metrics")[1]
             eventually(lambda: not is_at_disk(sick, "loop"))
 
 
 def write_old_key(member):
-    """The kernel evicts neighbouring pages together, and those at both ends of the file are being written."""
+    """The kernel evicts neighbouring pages together, and those at both ends of the file are being written.
+
+    Returns the value. It does not compress, so that it has pages of its own in the middle of the file.
+    """
+    value = os.urandom(10_000).hex()
     write_mebibytes(member, 10)
-    run(member, "put", "old", "x" * 20_000)
+    run(member, "put", "old", value)
     write_mebibytes(member, 10)
     flush(member)
+    assert 9 << 20 < database(member).read_bytes().find(value.encode()) < 12 << 20
+    return value
 
 
 def evict_old_key(member):
