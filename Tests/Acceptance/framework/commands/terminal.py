@@ -12,13 +12,13 @@ TOOL = str(PROGRAMS / "etcdctl")
 
 
 class Terminal:
-    """A program whose input and output are a terminal."""
+    """A program whose input and output are a terminal. It ignores no signal, even if the tests run under nohup."""
 
     def __init__(self, *command):
         self.end, there = pty.openpty()
         self.process = subprocess.Popen(
-            command, stdin=there, stdout=there, stderr=there, env={"PATH": os.environ["PATH"], "TERM": "xterm"},
-            start_new_session=True)
+            ["env", "--default-signal", *command], stdin=there, stdout=there, stderr=there,
+            env={"PATH": os.environ["PATH"], "TERM": "xterm"}, start_new_session=True)
         os.close(there)
         self.seen = b""
 
