@@ -167,10 +167,10 @@ def worse_watches(story: Story, client: int, ours: Outcome, etcds: Outcome) -> I
     # Where etcd was nearly as long without a leader, chance has decided.
     if longest_outage(etcds, client) >= LEADERLESS_SECONDS:
         lost = [each for each in lost if "no leader" not in each.error]
-    # etcd's proxy pauses ever longer between its attempts, and learns of a compaction only when it has a member again.
-    is_away = is_proxy_away(story, client, etcds)
+    # A client of etcd learns of a compaction only when it has a member again.
     lost = [each for each in lost if "has been compacted" not in each.error
-            or (not is_away and has_compacted(etcds, client, each.ended - ours.began))]
+            or (has_compacted(etcds, client, seconds := each.ended - ours.began)
+                and not is_away(story, client, etcds, seconds))]
     if len(lost) > len(their_lost) and not is_proxy_silent(story, client, etcds):
         yield "more watches end", f"{errors(lost)}, and with etcd {errors(their_lost)}"
     silence, their_silence = (watch_silence(each, client) for each in (ours, etcds))
@@ -189,12 +189,17 @@ def is_proxy_silent(story: Story, client: int, etcds: Outcome) -> bool:
     return story.clients[client].has_password or etcds.ended - last > story.calm_seconds
 
 
-def is_proxy_away(story: Story, client: int, etcds: Outcome) -> bool:
-    """Whether nothing shows that etcd's proxy has reached a member since the last incident."""
-    if story.clients[client].front != "grpc-proxy":
+def is_away(story: Story, client: int, etcds: Outcome, seconds: float) -> bool:
+    """Whether etcd's client has reached no member since the last incident.
+
+    etcd's proxy pauses ever longer between its attempts. Any other client must have had responses, which have ceased
+    before so many seconds of the story: on a busy machine its member can take longer to start than the story lasts.
+    """
+    times = [each.ended for kind in (*CALLS, "event", "renewal") for each in etcds.seen(client, kind)
+             if not each.error and each.ended <= etcds.ended]
+    if any(etcds.ended - each < story.calm_seconds for each in times):
         return False
-    responses = (each for kind in (*CALLS, "event", "renewal") for each in etcds.seen(client, kind) if not each.error)
-    return not any(0 <= etcds.ended - each.ended < story.calm_seconds for each in responses)
+    return story.clients[client].front == "grpc-proxy" or max(times, default=math.inf) < etcds.began + seconds
 
 
 def has_compacted(etcds: Outcome, client: int, seconds: float) -> bool:

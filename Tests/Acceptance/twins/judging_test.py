@@ -228,6 +228,13 @@ def test_a_compacted_watch_is_no_worse_than_one_behind_a_proxy_that_has_not_come
     assert [each.what for each in differences(story, ours, etcds)] == ["more watches end"] * is_worse
 
 
+@pytest.mark.parametrize(("last_response", "is_worse"), [(4, False), (6, True), (SECONDS - 1, True)])
+def test_a_compacted_watch_is_no_worse_than_one_whose_member_has_not_come_back(last_response, is_worse):
+    story = Story(Setup(), [Client(("quiet-watch", "session"), (1,))], [Incident("restart", (1,))])
+    etcds = outcome([at(0, "renewal"), at(last_response, "renewal")], compactions=[(1, 101)])
+    assert bool(differences(story, outcome([at(5, "lost watch", error=COMPACTED)]), etcds)) == is_worse
+
+
 @pytest.mark.parametrize(("compaction", "is_worse"), [((4, 101), True), ((6, 101), False), ((4, 100), False)])
 def test_a_compacted_watch_is_worse_only_if_etcd_has_compacted_too(compaction, is_worse):
     etcds = outcome([*writes(), at(0, "created", "quiet", revision=100)], compactions=[compaction])
