@@ -5,12 +5,16 @@ and PREVIOUS_ETCD that of the previous release. `tools/test shipped` builds them
 """
 
 import os
+import time
 
 import pytest
 
 from framework.backup.archives import hash_of
+from framework.clients.go_clients import build
 from framework.clients.rpc import Client, message
+from framework.clients.steady import steady_client
 from framework.faults.damage import count_keys, put_many, refused, segments, snapshots
+from framework.members.clusters import Cluster
 from framework.members.servers import OURS, Server, eventually
 from framework.migration.moving import MovingCluster, MovingMember, under_load
 
@@ -78,6 +82,24 @@ def test_members_of_the_previous_release_are_upgraded_and_go_back(tmp_path):
                 assert each.format() == 4 and "rebuilt" not in each.log_text()
         assert cluster.ids() == identities
         cluster.assert_equal_hashes()
+
+
+def test_a_rolling_upgrade_and_the_way_back_fail_no_call_of_the_go_client(tmp_path):
+    """The clients of `under_load` repeat a call that fails. A leader goes first, so that it has to hand over."""
+    program, previous = build("GoSteady", tmp_path), os.environ["PREVIOUS_ETCD"]
+    with Cluster(binary=previous) as cluster, steady_client(program, cluster.members, "-rate=100") as client:
+        began = time.time()
+        for binary in (OURS, previous):
+            while waiting := [each for each in cluster.members if each.binary != binary]:
+                member = leader if (leader := cluster.leader()) in waiting else waiting[0]
+                member.stop()
+                member.binary = binary
+                member.start().wait_until_healthy()
+                client.wait_for_more("write", 100)
+        calls = client.calls(began, time.time())
+        assert len(calls) > 600 and [each for each in calls if each.error] == []
+        eventually(lambda: client.records["event"][-1].revision >= max(each.revision for each in calls))
+        assert not client.records["lost lease"] + client.records["lost watch"]
 
 
 def test_a_directory_without_a_snapshot_file_goes_to_the_previous_release_and_back():
