@@ -138,7 +138,10 @@ import Testing
             heads.append(head.withUnsafeBytes { Array($0) })
             return true
         }
-        let isEqual = heads == (0..<40).map { $0 % 2 == 0 ? Array(values[$0].prefix(192)) : values[$0] }
+        let expected = (0..<40).map { (number: Int) -> [UInt8] in
+            number.isMultiple(of: 2) ? Array(values[number].prefix(192)) : values[number]
+        }
+        let isEqual = heads == expected
         #expect(isEqual)
     }
 
