@@ -1,4 +1,4 @@
-"""What holds for all acceptance tests: their markers, their order, and which of them CI may skip."""
+"""What holds for all acceptance tests: their markers, their order, which CI may skip, and that no member crashes."""
 
 import collections
 import os
@@ -10,6 +10,8 @@ import pytest
 # Makes the package `framework` importable, whatever folder pytest runs in.
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
 pytest.register_assert_rewrite("framework")
+
+from framework.members.endings import take_faults  # noqa: E402
 
 # The files that take longest, by `--durations`. They begin first, so that no worker is left with one at the end.
 LONGEST = [
@@ -74,9 +76,20 @@ def refuse_skip(report):
     return report
 
 
+def refuse_unasked_ends(report):
+    """After the set-up, the test and the teardown each, so a member of a shared fixture fails the test it ends in."""
+    if faults := "\n\n".join(take_faults()):
+        if report.failed:
+            report.sections.append(("members that have ended", faults))
+        else:
+            report.outcome, report.longrepr = "failed", faults
+            vars(report).pop("wasxfail", None)
+    return report
+
+
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport():
-    return refuse_skip((yield))
+    return refuse_unasked_ends(refuse_skip((yield)))
 
 
 @pytest.hookimpl(wrapper=True)

@@ -25,9 +25,20 @@ class Metrics:
         self.names = {name.partition("{")[0] for name in self.values}
 
     def __getitem__(self, name):
+        assert name in self.values, f"/metrics has no {name}"
+        return self.values[name]
+
+    def so_far(self, name):
+        """For a series that appears with the first event that has its labels, and is 0 until then."""
+        self.require(name.partition("{")[0])
         return self.values.get(name, 0)
 
+    def require(self, family):
+        declared = {family, re.sub("_(bucket|count|sum)$", "", family)} & self.types.keys()
+        assert declared or family in self.names, f"/metrics has no {family}"
+
     def total(self, family):
+        self.require(family)
         return sum(value for name, value in self.values.items() if name.partition("{")[0] == family)
 
 

@@ -16,6 +16,8 @@ import time
 import urllib.error
 import urllib.request
 
+from framework.members.endings import WatchedProcess
+
 REPOSITORY = pathlib.Path(__file__).resolve().parents[4]
 TEST_PROGRAMS = pathlib.Path(__file__).resolve().parents[1] / "programs"
 OURS = os.environ.get("ETCD_UNDER_TEST", str(REPOSITORY / ".build/debug/etcd"))
@@ -27,6 +29,9 @@ ETCDUTL = str(JUDGE / "etcdutl")
 # Debian 12's, for the tests that are about that release.
 REAL_3_4 = "/usr/bin/etcd"
 ETCDCTL_3_4 = "/usr/bin/etcdctl"
+
+# For tests that wait for elections. A first one is soon over, and a busy machine does not cause another.
+QUICK = ("--heartbeat-interval=50", "--election-timeout=1000")
 
 GIVEN_PORTS = set()
 # The sockets that hold the ports given last. No test needs as many.
@@ -118,20 +123,25 @@ class Server:
         ]
 
     def start(self, wait=True, prefix=()):
+        self.keep_log_of_end()
         self.log = open(self.log_path, "ab")
         environment = {k: v for k, v in os.environ.items() if not k.startswith("ETCD")}
         environment.update(self.environment)
-        self.process = subprocess.Popen(
-            [*prefix, *self.command()], stdout=self.log, stderr=self.log, env=environment)
+        self.process = WatchedProcess(
+            [*prefix, *self.command()], self.name, self.log_path, stdout=self.log, stderr=self.log, env=environment)
         if wait:
             self.wait_until_healthy()
         return self
+
+    def keep_log_of_end(self):
+        if self.process is not None and self.process.poll() is not None:
+            self.process.own_log()
 
     def wait_until_healthy(self, seconds=60):
         deadline = time.monotonic() + seconds
         while time.monotonic() < deadline:
             if self.process.poll() is not None:
-                raise AssertionError(f"{self.binary} ended with {self.process.returncode}:\n{self.log_text()[-3000:]}")
+                raise AssertionError(f"{self.binary} ended with {self.process.wait()}:\n{self.log_text()[-3000:]}")
             try:
                 if self.get("/health", timeout=2)[0] == 200:
                     return
@@ -175,15 +185,12 @@ class Server:
 
     def kill(self):
         """kill -9, and wait until it is gone."""
-        self.process.send_signal(signal.SIGKILL)
-        self.process.wait()
+        self.process.end_by(signal.SIGKILL)
         self.log.close()
 
     def stop(self, signal_number=signal.SIGTERM, seconds=30):
         """Asks it to end; its exit status as Popen gives it (negative: the signal that ended it)."""
-        if self.process.poll() is None:
-            self.process.send_signal(signal_number)
-        status = self.process.wait(timeout=seconds)
+        status = self.process.end_by(signal_number, seconds)
         self.log.close()
         return status
 
@@ -223,9 +230,7 @@ class Server:
     def remove(self):
         if self.process is not None and self.process.poll() is None:
             self.kill()
-        elif self.process and self.process.returncode not in (0, -9, -15) and self.log_path.exists():
-            # pytest shows this only for a test that fails, whose cause it often is.
-            print(f"{self.name} had ended with {self.process.returncode}:\n{self.log_text()[-3000:]}")
+        self.keep_log_of_end()
         if self.owned:
             shutil.rmtree(self.data, ignore_errors=True)
             self.log_path.unlink(missing_ok=True)
