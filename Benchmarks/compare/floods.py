@@ -15,8 +15,8 @@ from sick import CLIENT_FLAGS, NOTICE_SECONDS, ROWS, SOUND_SECONDS, figures
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
-from framework.clients.go_clients import build
-from framework.clients.steady import steady_clients
+from framework.clients.go_clients import build_ordinary
+from framework.clients.steady import STEADY_HABITS, steady_clients
 from framework.host.cloud_volumes import cloud_volume
 from framework.members.clusters import Cluster
 
@@ -52,9 +52,9 @@ def with_thin_volume(mebibytes: int, program: pathlib.Path, seconds: int, binary
 def unequal_members(options: Options, sheet: Sheet) -> None:
     seconds = NOTICE_SECONDS + options.seconds(SECONDS - NOTICE_SECONDS)
     command = (f"{benchmark_text(*FLOOD)}; at each member, for {seconds} s; "
-               f"beside them three of GoSteady {' '.join(CLIENT_FLAGS)}")
+               f"beside them three of GoOrdinary {' '.join([*CLIENT_FLAGS, *STEADY_HABITS])}")
     with tempfile.TemporaryDirectory() as folder:
-        program = build("GoSteady", pathlib.Path(folder))
+        program = build_ordinary(pathlib.Path(folder))
         for mebibytes, bounds in BOUNDS.items():
             sample = functools.partial(with_thin_volume, mebibytes, program, seconds)
             samples = options.samples(options.binaries(), sample, rounds_max=1)

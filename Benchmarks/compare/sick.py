@@ -24,9 +24,9 @@ from run import Options, measure_in_own_network, warm_flags
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
-from framework.clients.go_clients import build
+from framework.clients.go_clients import build_ordinary
 from framework.clients.rpc import message
-from framework.clients.steady import Record, SteadyClients, steady_clients
+from framework.clients.steady import STEADY_HABITS, Record, SteadyClients, steady_clients
 from framework.host.cloud_volumes import cloud_volume, delayed
 from framework.members.clusters import Member, NamespaceCluster, ip
 
@@ -105,9 +105,10 @@ ROWS = {
 
 
 def one_member(options: Options, sheet: Sheet) -> None:
-    command = f"GoSteady {' '.join(CLIENT_FLAGS)}; three such clients; the calls of {SICK_SECONDS} s"
+    client = " ".join(["GoOrdinary", *CLIENT_FLAGS, *STEADY_HABITS])
+    command = f"{client}; three such clients; the calls of {SICK_SECONDS} s"
     with tempfile.TemporaryDirectory() as folder:
-        program = build("GoSteady", pathlib.Path(folder))
+        program = build_ordinary(pathlib.Path(folder))
         for title, fault in FAULTS.items():
             sample = functools.partial(measure_in_own_network, __file__, title, str(program), options.scale)
             samples = options.samples(options.binaries(), sample, rounds_max=1)

@@ -22,7 +22,7 @@ from run import Options, measure_in_own_network, warm_flags
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
-from framework.clients.go_clients import GO_WITH_3_5, build
+from framework.clients.go_clients import build_ordinary
 from framework.clients.steady import Record, records_in
 from framework.host.cloud_volumes import cloud_volume
 from framework.host.distances import long_link
@@ -44,7 +44,7 @@ print(statistics.median(timeit.repeat(lambda: socket.create_connection(sys.argv[
 def compare(options: Options, sheet: Sheet) -> None:
     command = f"GoOrdinary {' '.join(CLIENT)}; one such client at each member; medians of {SECONDS} s"
     with tempfile.TemporaryDirectory() as folder:
-        program = str(build("GoOrdinary", pathlib.Path(folder), GO_WITH_3_5))
+        program = str(build_ordinary(pathlib.Path(folder)))
         for size, milliseconds in CLUSTERS:
             arguments = (size, milliseconds, options.seconds(SECONDS), program)
             sample = functools.partial(measure_in_own_network, __file__, *arguments)

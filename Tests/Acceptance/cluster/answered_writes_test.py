@@ -6,13 +6,12 @@ import contextlib
 import json
 import os
 import signal
-import subprocess
 import time
 import urllib.request
 
 import pytest
 
-from framework.clients.go_clients import GO_WITH_3_5, build
+from framework.clients.go_clients import build_ordinary, transfer_errors
 from framework.clients.rpc import Client, message, outcome
 from framework.host.distances import long_link
 from framework.members.clusters import Cluster, NamespaceCluster, in_own_network, ip
@@ -100,15 +99,14 @@ def test_the_leader_has_the_write_that_a_far_follower_has_just_answered():
 @in_own_network
 @pytest.mark.slow
 def test_the_stm_of_go_meets_no_future_revision(tmp_path):
-    program = build("GoTransfers", tmp_path, GO_WITH_3_5)
+    program = build_ordinary(tmp_path)
     cluster = NamespaceCluster(is_routed=True)
     with long_link(0.01), cluster:
-        command = [program, *(each.client_url for each in cluster.members)]
         with concurrent.futures.ThreadPoolExecutor() as pool, contextlib.closing(cluster.leader().client()) as other:
-            output = pool.submit(subprocess.check_output, command, text=True, timeout=120)
+            output = pool.submit(transfer_errors, program, cluster.endpoints)
             while not output.done():
                 other.kv("Put", PUT(key=b"other"))
-        assert output.result() == "100\n"
+        assert output.result() == [""] * 100
 
 
 @pytest.mark.timed

@@ -12,26 +12,24 @@ import urllib.request
 
 import pytest
 
-from framework.clients.go_clients import build
+from framework.clients.go_clients import build_ordinary
 from framework.clients.rpc import Client, message
 from framework.clients.steady import steady_client, steady_clients
 from framework.commands.doctor import findings
 from framework.faults.advice import cut_log
 from framework.faults.damage import flush
 from framework.faults.hanging_disks import HangingCluster, shim
-from framework.faults.lost_state import QUICK, crash, fill
+from framework.faults.lost_state import crash, fill
 from framework.faults.relays import run
 from framework.host.cloud_volumes import cloud_volume, delayed
 from framework.host.page_cache import database, is_at_disk, unmap_database
 from framework.members.clusters import Cluster, NamespaceCluster, in_own_network
 from framework.members.metrics import Metrics
-from framework.members.servers import eventually
+from framework.members.servers import QUICK, eventually
 from framework.security.certificates import SecureCluster, SecureNamespaceCluster
 
 __all__ = ["shim"]
 
-# Two election timeouts, and one more for a busy machine.
-NOTICE_SECONDS = 3
 SLOW_SYNC_SECONDS = 0.6
 CHEAP_PASSWORDS = "--bcrypt-cost=4"
 
@@ -42,7 +40,7 @@ class SecureHangingCluster(SecureCluster, HangingCluster):
 
 @pytest.fixture(scope="module")
 def program(tmp_path_factory):
-    return build("GoSteady", tmp_path_factory.mktemp("go"))
+    return build_ordinary(tmp_path_factory.mktemp("go"))
 
 
 def member_in(role, cluster):
@@ -65,6 +63,11 @@ def write_mebibytes(member, count):
     request = message("PutRequest")(key=b"large", value=os.urandom(1 << 20))
     with contextlib.closing(member.client()) as client:
         return max(client.kv("Put", request).header.revision for _ in range(count))
+
+
+def wait_until_it_sends_clients_on(member, *reasons):
+    lines = [f'etcd_server_sends_clients_on{{reason="{each}"}} 1' for each in reasons]
+    eventually(lambda: any(line in member.get("/metrics")[1] for line in lines))
 
 
 def errors(calls):
@@ -157,7 +160,7 @@ def test_a_page_that_is_evicted_from_a_hung_volume_fails_no_call(program):
         sick = cluster.followers()[0]
         value = write_old_key(sick)
         with steady_clients(program, cluster, sick) as clients, delayed(sick.data.parent, math.inf):
-            time.sleep(NOTICE_SECONDS)
+            eventually(lambda: Metrics(sick)["etcd_disk_wal_stalled"])
             began = time.time()
             evict_old_key(sick)
             for _ in range(12):
@@ -206,7 +209,7 @@ def test_at_the_bound_of_its_memory_a_hung_member_sends_its_clients_on_and_recov
                 revision = write_mebibytes(leader, 192)
                 memory = sick.memory()[0]
                 write_mebibytes(leader, 128)
-                time.sleep(NOTICE_SECONDS)
+                wait_until_it_sends_clients_on(sick, "disk", "behind")
                 assert_served(clients.of_all, clients.of_sound, since=time.time(), is_watch_stalled=True)
                 assert sick.status().header.revision < revision
                 assert sick.memory()[0] - memory < 64 << 20
@@ -225,9 +228,9 @@ def test_a_follower_that_is_cut_off_sends_calls_and_renewals_on(program, is_secu
         sick = cluster.followers()[0]
         with steady_clients(program, cluster, sick, *flags) as clients:
             cluster.cut_from_peers(sick)
-            time.sleep(NOTICE_SECONDS)
+            wait_until_it_sends_clients_on(sick, "cut_off")
             assert_served(clients.of_all, clients.of_sound, since=time.time(), is_watch_stalled=True)
-            assert sick.status().leader == 0
+            eventually(lambda: sick.status().leader == 0)
             assert 'etcd_server_sends_clients_on{reason="cut_off"} 1' in sick.get("/metrics")[1]
             assert run(sick, "get", "steady/sick/1", "--consistency=s")
             cluster.heal()
@@ -297,7 +300,7 @@ def test_a_client_with_nowhere_else_to_go_is_served_when_the_cut_ends(program):
         sick = cluster.followers()[0]
         with steady_clients(program, cluster, sick, "-deadline=20s") as clients:
             cluster.cut_from_peers(sick)
-            time.sleep(NOTICE_SECONDS)
+            wait_until_it_sends_clients_on(sick, "cut_off")
             began = time.time()
             # A client that is refused at once uses up its hundred tries in 2.5 s.
             time.sleep(3.5)
@@ -326,14 +329,14 @@ def get_ahead_of_the_wal(cluster, sick, mebibytes):
 def test_a_member_that_serves_with_a_hung_disk_does_not_pass_for_healthy(shim):
     with HangingCluster(shim) as cluster:
         (sick, sound), ids = cluster.followers(), cluster.ids()
-        # The guard refuses any removal until the members have been connected for 5 s.
-        time.sleep(5)
+        # Until then the guard refuses any removal.
+        cluster.wait_until_settled()
         get_ahead_of_the_wal(cluster, sick, 1)
         for path in ("/health", "/readyz"):
             eventually(lambda path=path: sick.get(path)[0] == 503)
             assert sound.get(path)[0] == 200
         assert sick.get("/livez")[0] == 200
-        assert [Metrics(each).values["etcd_disk_wal_stalled"] for each in (sick, sound)] == [1, 0]
+        assert [Metrics(each)["etcd_disk_wal_stalled"] for each in (sick, sound)] == [1, 0]
         assert sick.etcdctl("endpoint", "health", "--command-timeout=2s")[0] != 0
         run(sound, "endpoint", "health")
         found = [json.dumps(each) for each in findings(cluster.endpoints)]

@@ -10,7 +10,7 @@ import time
 import pytest
 
 from framework.backup.archives import hash_of
-from framework.clients.go_clients import build
+from framework.clients.go_clients import build_ordinary
 from framework.clients.rpc import Client, message
 from framework.clients.steady import steady_client
 from framework.faults.damage import count_keys, put_many, refused, segments, snapshots
@@ -86,7 +86,7 @@ def test_members_of_the_previous_release_are_upgraded_and_go_back(tmp_path):
 
 def test_a_rolling_upgrade_and_the_way_back_fail_no_call_of_the_go_client(tmp_path):
     """The clients of `under_load` repeat a call that fails. A leader goes first, so that it has to hand over."""
-    program, previous = build("GoSteady", tmp_path), os.environ["PREVIOUS_ETCD"]
+    program, previous = build_ordinary(tmp_path), os.environ["PREVIOUS_ETCD"]
     with Cluster(binary=previous) as cluster, steady_client(program, cluster.members, "-rate=100") as client:
         began = time.time()
         for binary in (OURS, previous):

@@ -4,23 +4,26 @@ import collections
 import contextlib
 import dataclasses
 import json
+import os
 import pathlib
 import subprocess
 import tempfile
 import threading
 import typing
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from framework.members.clusters import Cluster, Member
 from framework.members.servers import eventually
+
+STEADY_HABITS = ("session", "history", "write-new", "read-new")
 
 
 @dataclasses.dataclass
 class Record:
     """`kind` is write, read, event, renewal, lost lease or lost watch; or attempt, for a call that has begun.
 
-    The times are those of `time.time`. Only calls have `began`. `GoOrdinary` has further kinds, and gives
-    all its records both times.
+    Further habits of `GoOrdinary` have further kinds. The times are those of `time.time`. A watch that was lost to a
+    compaction has the revision of that compaction.
     """
 
     kind: str
@@ -35,12 +38,12 @@ class Record:
         return self.ended - self.began
 
 
-def records_in(lines: typing.IO[bytes]) -> Iterator[Record]:
+def records_in(lines: Iterable[bytes]) -> Iterator[Record]:
     return (Record(**json.loads(line)) for line in lines)
 
 
 class SteadyClient:
-    """What one running `GoSteady` has printed so far, by kind."""
+    """What one running `GoOrdinary` has printed so far, by kind."""
 
     def __init__(self) -> None:
         self.records: dict[str, list[Record]] = collections.defaultdict(list)
@@ -66,13 +69,16 @@ class SteadyClient:
 @contextlib.contextmanager
 def steady_client(program: pathlib.Path, members: list[Member], *flags: str) -> Iterator[SteadyClient]:
     """Its watch and its renewals begin on the first of the members."""
-    command = [program, "-endpoints", ",".join(each.client_url for each in members), *members[0].credentials, *flags]
+    command = [
+        program, "-endpoints", ",".join(each.client_url for each in members), *members[0].credentials,
+        "-default-backoff", "-keepalive", "-rate=10", *flags, *STEADY_HABITS]
     client = SteadyClient()
     with (tempfile.NamedTemporaryFile() as log,
           subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log) as process):
         reader = threading.Thread(target=client.read, args=[process.stdout])
         reader.start()
         try:
+            os.write(process.stdin.fileno(), b"\n")
             eventually(lambda: client.records["write"] or process.poll() is not None)
             assert process.poll() is None, pathlib.Path(log.name).read_text()
             yield client

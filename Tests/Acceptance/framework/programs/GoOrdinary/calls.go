@@ -9,6 +9,7 @@ import (
 	"hash/crc32"
 	"io"
 	chance "math/rand"
+	"strings"
 	"sync"
 	"time"
 
@@ -19,6 +20,8 @@ import (
 const (
 	// The watches follow these keys of all programs.
 	watchedPrefix = "watched/"
+	// The habit write-new puts its keys here, and the habit history follows them.
+	newPrefix = "steady/"
 	// Readers take these keys in turn. They exist where twins/clusters.py has written them.
 	oldKeyCount = 300
 	heavySize   = 100_000
@@ -33,6 +36,8 @@ type job struct {
 	pause, deadline time.Duration
 	call            call
 	kind            string
+	// If this is set, the records have the key of each call, and its beginning is noted too.
+	key func(number int) string
 }
 
 var running sync.WaitGroup
@@ -47,6 +52,8 @@ var calls = map[string]func(*clientv3.Client) job{
 	"renew-once": func(client *clientv3.Client) job { return every(2*steadyPause(), renewOnce(client)) },
 	"lock":       func(client *clientv3.Client) job { return every(2*steadyPause(), contend(client)) },
 	"backup":     func(client *clientv3.Client) job { return job{pause: 2 * time.Second, call: backUp(client)} },
+	"write-new":  func(client *clientv3.Client) job { return atNewKeys("write", putInTxn(client)) },
+	"read-new":   func(client *clientv3.Client) job { return atNewKeys("read", getNew(client)) },
 }
 
 func steadyPause() time.Duration { return time.Second / time.Duration(*rate) }
@@ -55,13 +62,21 @@ func every(pause time.Duration, call call) job {
 	return job{pause: pause, deadline: *deadline, call: call}
 }
 
-func (j job) named(kind string) job {
-	j.kind = kind
+func newKey(number int) string { return fmt.Sprint(newPrefix, *name, "/", number+1) }
+
+func atNewKeys(kind string, call call) job {
+	return job{pause: steadyPause(), deadline: *deadline, call: call, kind: kind, key: newKey}
+}
+
+// named gives the records the name of the habit, unless the job has a kind of its own.
+func (j job) named(habit string) job {
+	if j.kind == "" {
+		j.kind = habit
+	}
 	return j
 }
 
 func (j job) repeat(stop <-chan struct{}) {
-	defer running.Done()
 	for number, next := 0, time.Now(); ; number, next = number+1, next.Add(j.nextPause()) {
 		select {
 		case <-stop:
@@ -88,8 +103,13 @@ func (j job) once(number int) {
 		ctx, cancel = context.WithTimeout(ctx, j.deadline)
 		defer cancel()
 	}
+	key := ""
+	if j.key != nil {
+		key = j.key(number)
+		noteSince(began, "attempt", key, 0, nil)
+	}
 	revision, err := j.call(ctx, number)
-	noteSince(began, j.kind, "", revision, err)
+	noteSince(began, j.kind, key, revision, err)
 }
 
 // put overwrites a hundred keys with a value that does not compress.
@@ -119,6 +139,29 @@ func get(client *clientv3.Client) call {
 			if end < 0 || crc32.ChecksumIEEE(pair.Value[:end]) != binary.BigEndian.Uint32(pair.Value[end:]) {
 				return 0, fmt.Errorf("the value of %s is damaged", pair.Key)
 			}
+		}
+		return response.Header.Revision, nil
+	}
+}
+
+func putInTxn(client *clientv3.Client) call {
+	value := strings.Repeat("v", 500)
+	return func(ctx context.Context, number int) (int64, error) {
+		key := newKey(number)
+		always := clientv3.Compare(clientv3.ModRevision(key), ">", -1)
+		response, err := client.Txn(ctx).If(always).Then(clientv3.OpPut(key, value)).Commit()
+		if err != nil {
+			return 0, err
+		}
+		return response.Header.Revision, nil
+	}
+}
+
+func getNew(client *clientv3.Client) call {
+	return func(ctx context.Context, number int) (int64, error) {
+		response, err := client.Get(ctx, newKey(number))
+		if err != nil {
+			return 0, err
 		}
 		return response.Header.Revision, nil
 	}

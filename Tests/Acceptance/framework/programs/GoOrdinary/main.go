@@ -1,5 +1,5 @@
-// An ordinary program with etcd's Go client 3.5. Its arguments are its habits, which calls.go and streams.go
-// define. It opens its streams on the first endpoint, and reports "ready". Its calls begin with the first
+// An ordinary program with etcd's Go client 3.5. Its arguments are its habits, which calls.go, series.go and
+// streams.go define. It opens its streams on the first endpoint, and reports "ready". Its calls begin with the first
 // line of standard input, and it stops when that input ends. Whatever it sees is printed as a line of JSON.
 package main
 
@@ -32,6 +32,11 @@ var (
 	rate           = flag.Int("rate", 5, "writes a second, as many reads, and half as many renewals and locks")
 	isRandom       = flag.Bool("at-random", false, "draws the times of its calls, at the same rates")
 	megabytes      = flag.Int("megabytes", 10, "a second, of the heavy writer")
+	oncePrefix     = flag.String("prefix", "once/", "of the keys of write-once")
+	leases         = flag.Int("leases", 0, "that the habit of this name keeps alive")
+	resets         = flag.Int("resets", 0, "the renewals and watches that the habit of this name makes and ends")
+	isPatient      = flag.Bool("default-backoff", false, "pauses ever longer between its attempts to connect")
+	pings          = flag.Bool("keepalive", false, "pings as an apiserver does")
 	login          = flag.String("user", "", "NAME:PASSWORD")
 	files          transport.TLSInfo
 
@@ -50,12 +55,14 @@ func main() {
 	flag.Parse()
 	urls := strings.Split(*endpoints, ",")
 	client := must(clientv3.New(configuration(urls[0])))
-	var jobs []job
+	var jobs []func(stop <-chan struct{})
 	for _, habit := range flag.Args() {
 		if open, isStream := streams[habit]; isStream {
 			open(client)
+		} else if run, isSeries := series[habit]; isSeries {
+			jobs = append(jobs, func(stop <-chan struct{}) { run(client, stop) })
 		} else {
-			jobs = append(jobs, calls[habit](client).named(habit))
+			jobs = append(jobs, calls[habit](client).named(habit).repeat)
 		}
 	}
 	client.SetEndpoints(urls...)
@@ -65,13 +72,22 @@ func main() {
 	must(input.ReadString('\n'))
 	stop := make(chan struct{})
 	for _, each := range jobs {
-		running.Add(1)
-		go each.repeat(stop)
+		each := each
+		inBackground(func() { each(stop) })
 	}
 	must(io.Copy(io.Discard, input))
 	close(stop)
 	time.AfterFunc(lastWait, giveUp)
 	running.Wait()
+}
+
+// inBackground runs work that the program waits for before it ends.
+func inBackground(work func()) {
+	running.Add(1)
+	go func() {
+		defer running.Done()
+		work()
+	}()
 }
 
 func configuration(url string) clientv3.Config {
@@ -81,8 +97,13 @@ func configuration(url string) clientv3.Config {
 	config := clientv3.Config{
 		Endpoints:       []string{url},
 		MaxUnaryRetries: *attempts,
-		DialOptions:     []grpc.DialOption{grpc.WithConnectParams(reconnecting)},
 		Logger:          zap.NewNop(),
+	}
+	if !*isPatient {
+		config.DialOptions = []grpc.DialOption{grpc.WithConnectParams(reconnecting)}
+	}
+	if *pings {
+		config.DialKeepAliveTime, config.DialKeepAliveTimeout = 30*time.Second, 10*time.Second
 	}
 	config.Username, config.Password, _ = strings.Cut(*login, ":")
 	if !files.Empty() {
