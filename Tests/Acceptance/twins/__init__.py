@@ -6,6 +6,6 @@ Read it in this order:
     side        plays it on one cluster, with clusters, clients and incidents
     outcome     what that has come to
     faults      the deaths, hangs and wrong responses in our outcome, which fail at first sight
-    judging     the differences in timing between two outcomes
-    playing     both sides at once, and again if their timing differs
+    judging     the differences between two outcomes: a flood fails too, and timing is only reported
+    playing     both sides at once, one time
 """

@@ -1,4 +1,4 @@
-"""Plays stories on our members and on etcd's, and fails if a client of ours is worse off. It needs root."""
+"""Plays stories on our members and on etcd's, fails on a fault of ours, and reports timing. It needs root."""
 
 import argparse
 import concurrent.futures
@@ -12,10 +12,10 @@ import threading
 import time
 from collections.abc import Iterator
 
-from framework.clients.go_clients import GO_WITH_3_5, build
+from framework.clients.go_clients import build_ordinary
 from twins.drawing import draw
 from twins.kept import STORIES
-from twins.playing import PLAYS_MAX, Unplayable, report_of
+from twins.playing import Unplayable, report_of
 from twins.story import Story
 
 
@@ -40,7 +40,7 @@ def fresh_seeds(seconds: int) -> Iterator[int]:
 
 def play_all(chosen: Iterator[tuple[str, Story]], program: pathlib.Path, jobs: int) -> dict[str, list[str]]:
     """Prints each verdict at once, and returns the names of the stories by their verdicts."""
-    verdicts: dict[str, list[str]] = {"passes": [], "differs": [], "cannot be played on etcd": []}
+    verdicts: dict[str, list[str]] = {"passes": [], "passes with remarks": [], "fails": [], "cannot be played": []}
     taking, is_interrupted = threading.Lock(), threading.Event()
 
     def take() -> tuple[str, Story] | None:
@@ -51,11 +51,10 @@ def play_all(chosen: Iterator[tuple[str, Story]], program: pathlib.Path, jobs: i
         for name, story in iter(take, None):
             began = time.monotonic()
             try:
-                # A kept story leaves little to chance.
-                report = report_of(story, program, 2 if name in STORIES else PLAYS_MAX)
-                verdict = "differs" if report else "passes"
+                report = report_of(story, program)
+                verdict = report.verdict
             except Unplayable as error:
-                verdict, report = "cannot be played on etcd", str(error)
+                verdict, report = "cannot be played", str(error)
             verdicts[verdict].append(name)
             print(f"{name} {verdict} ({time.monotonic() - began:.0f} s)\n{report}".rstrip(), flush=True)
 
@@ -82,11 +81,11 @@ def main() -> int:
             print(f"# {name}\n{story}")
         return 0
     with tempfile.TemporaryDirectory() as folder:
-        verdicts = play_all(chosen, build("GoOrdinary", pathlib.Path(folder), GO_WITH_3_5), arguments.jobs)
+        verdicts = play_all(chosen, build_ordinary(pathlib.Path(folder)), arguments.jobs)
     for verdict, names in verdicts.items():
         if names:
             print(f"{verdict}: {len(names) if verdict == 'passes' else ', '.join(names)}")
-    return 0 if verdicts["passes"] and not verdicts["differs"] else 1
+    return 0 if (verdicts["passes"] or verdicts["passes with remarks"]) and not verdicts["fails"] else 1
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ Chance and a busy machine excuse none of these, so each is judged from one outco
 import bisect
 import collections
 import itertools
+import math
 import re
 from collections.abc import Iterator
 
@@ -21,6 +22,10 @@ USUAL_ERRORS = re.compile(
 ETCDS_OWN_PANIC = "v3compactor.(*Periodic).Run"
 DAMAGED = "mvcc: the value of a key in the request is damaged"
 WRITES = ("write", "heavy-write")
+COMPACTED = "required revision has been compacted"
+BROKEN = re.compile("connection reset|broken pipe|EOF|Bad Gateway|REFUSED_STREAM")
+# On a busy machine a compaction may be logged so long after it has ended a watch.
+LOG_SECONDS = 2
 
 
 def faults(story: Story, outcome: Outcome) -> list[str]:
@@ -36,11 +41,14 @@ def faults(story: Story, outcome: Outcome) -> list[str]:
         found += [f"client {number}: never begins: {habit}" for habit in idle_habits(client, records)]
         # etcd responds with the wrong value there, and its client counts that as a failure.
         usual = [each for each in records if not (story.lasting_damage and DAMAGED in each.error)]
+        wrong = [*wrong_responses(usual, answered, story.ends_processes), *wrong_compactions(records, outcome)]
+        if story.keeps_streams:
+            wrong += broken_streams(records)
         # Each kind is told once, where it was seen last.
         found += [
             f"client {number}: {what}: at {each.ended - outcome.began:.1f} s: "
-            f"{each.key or each.kind} {each.error or each.revision}"
-            for what, each in dict(wrong_responses(usual, answered, story.ends_processes)).items()]
+            f"{each.key or each.kind} {each.revision} {each.error}".rstrip()
+            for what, each in dict(wrong).items()]
     return found
 
 
@@ -82,6 +90,39 @@ def wrong_responses(records: list[Record], answered: list[Record], may_resume: b
         # A quiet watch follows none of these writes.
         followed = writes if watch.startswith("watch/") else []
         yield from strange_events([each for each in records if each.key == watch], followed, may_resume)
+
+
+def broken_streams(records: list[Record]) -> Iterator[tuple[str, Record]]:
+    for each in records:
+        if each.kind == "lost watch":
+            yield "a watch ends without a cause", each
+        elif BROKEN.search(each.error):
+            yield "a call loses its connection", each
+
+
+def wrong_compactions(records: list[Record], outcome: Outcome) -> Iterator[tuple[str, Record]]:
+    """A watch may end as compacted only by a compaction of this cluster above the revision that it needs next.
+
+    That is the revision from which the Go client would resume it: behind its last event or progress notification, or
+    else that of its creation. So a quiet watch may end at any later compaction, since the client hides whether it has
+    resumed. A proxy may know a later revision than its client, but never needs an earlier one for it.
+    """
+    needed: dict[str, int] = {}
+    for each in records:
+        if each.kind == "created":
+            needed[each.key] = each.revision
+        elif each.kind in ("event", "progress"):
+            needed[each.key] = each.revision + 1
+        elif each.kind == "lost watch":
+            # A watch that was not created yet needs no history.
+            revision = needed.pop(each.key, math.inf)
+            if COMPACTED not in each.error:
+                continue
+            compacted = {done for moment, done in outcome.compactions if moment <= each.ended + LOG_SECONDS}
+            if each.revision not in compacted:
+                yield "a watch ends by a compaction that has not happened", each
+            elif each.revision <= revision:
+                yield "a watch ends by a compaction that has left its revision", each
 
 
 def wrong_revisions(records: list[Record], answered: list[Record]) -> Iterator[tuple[str, Record]]:

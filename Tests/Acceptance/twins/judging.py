@@ -6,12 +6,12 @@ what it puts down to chance.
 
 import collections
 import dataclasses
-import itertools
 import math
 import re
 from collections.abc import Iterator
 
 from framework.clients.steady import Record
+from twins.faults import BROKEN
 from twins.outcome import Outcome
 from twins.story import CALLS, Client, Story
 
@@ -25,7 +25,6 @@ STRAY_CALLS, STRAY_SECONDS = 2, 0.5
 HICCUP_SECONDS = 1
 # The errors of an outage that lasts. All others come from a refusal, or from a broken connection.
 OUTAGE = re.compile("deadline exceeded|context canceled|no leader|leader changed|request timed out|proposal dropped")
-BROKEN = re.compile("connection reset|broken pipe|EOF|Bad Gateway|REFUSED_STREAM")
 # A report leaves out these parts of an error.
 ERROR_NOISE = re.compile(r"rpc error: code = \w+ desc = |read tcp \S+ |; transport: .*")
 # etcd ends the watches that require a leader when it has had none for three election timeouts.
@@ -40,13 +39,9 @@ SENT_ON = "there is no connection available"
 
 @dataclasses.dataclass(frozen=True)
 class Difference:
-    """Two are equal if the same has happened to the same subject."""
-
     subject: str
     what: str
-    detail: str = dataclasses.field(compare=False)
-    # Whether a longer outage or another leader could have caused it.
-    may_be_chance: bool = False
+    detail: str
 
     def __str__(self) -> str:
         return f"{self.subject}: {self.what}: {self.detail}"
@@ -56,27 +51,23 @@ class Difference:
 Finding = tuple[str, str]
 
 
-def lasting_differences(story: Story, plays: list[tuple[Outcome, Outcome]]) -> list[Difference]:
-    """Those that each of our outcomes has from each of etcd's. The details are those of the first play."""
-    ours, etcds = zip(*plays, strict=True)
-    first, *others = (differences(story, *pair) for pair in itertools.product(ours, etcds))
-    return [each for each in first if all(each in found for found in others)]
-
-
 def differences(story: Story, ours: Outcome, etcds: Outcome) -> list[Difference]:
-    found = list(floods(ours, etcds))
+    """Those in timing. Another leader or a busy machine can cause each of them, so they fail nothing."""
+    found = []
     for client in range(len(story.clients)):
         subject = f"client {client + 1}"
         findings = [
             *(each for kind in CALLS for each in worse_calls(story, kind, client, ours, etcds)),
             *worse_watches(story, client, ours, etcds),
             *worse_session(client, story.clients[client].ttl, ours, etcds)]
-        found += [Difference(subject, *each, may_be_chance=True) for each in findings]
+        found += [Difference(subject, *each) for each in findings]
     return found
 
 
-def floods(ours: Outcome, etcds: Outcome) -> Iterator[Difference]:
-    most = max(etcds.received.values(), default=0)
+def floods(story: Story, ours: Outcome, etcds: Outcome) -> Iterator[Difference]:
+    """These are faults. What the heavy writers send counts for etcd even if a busy machine has kept it from that."""
+    sent = sum(each.megabytes * 10**6 * story.seconds for each in story.clients if "heavy-write" in each.habits)
+    most = max([int(sent), *etcds.received.values()])
     for number, size in ours.received.items():
         if size > 2 * most + SPARE_BYTES:
             detail = f"it gets {size // 10**6} MB, and etcd's at most {most // 10**6}"
@@ -161,16 +152,9 @@ def worse_waits(kind: str, own: Calls, theirs: Calls) -> Iterator[Finding]:
 
 def worse_watches(story: Story, client: int, ours: Outcome, etcds: Outcome) -> Iterator[Finding]:
     lost, their_lost = (first_losses(each, client) for each in (ours, etcds))
-    # A member of etcd that is replaced may return only after the story, and end the same watch then.
-    late = first_losses(dataclasses.replace(etcds, ended=math.inf), client)
-    their_lost += [each for each in late if each not in their_lost and "has been compacted" in each.error]
     # Where etcd was nearly as long without a leader, chance has decided.
     if longest_outage(etcds, client) >= LEADERLESS_SECONDS:
         lost = [each for each in lost if "no leader" not in each.error]
-    # A client of etcd learns of a compaction only when it has a member again.
-    lost = [each for each in lost if "has been compacted" not in each.error
-            or (has_compacted(etcds, client, seconds := each.ended - ours.began)
-                and not is_away(story, client, etcds, seconds))]
     if len(lost) > len(their_lost) and not is_proxy_silent(story, client, etcds):
         yield "more watches end", f"{errors(lost)}, and with etcd {errors(their_lost)}"
     silence, their_silence = (watch_silence(each, client) for each in (ours, etcds))
@@ -187,28 +171,6 @@ def is_proxy_silent(story: Story, client: int, etcds: Outcome) -> bool:
         return False
     last = max((each.ended for each in etcds.seen(client, "event")), default=etcds.ended)
     return story.clients[client].has_password or etcds.ended - last > story.calm_seconds
-
-
-def is_away(story: Story, client: int, etcds: Outcome, seconds: float) -> bool:
-    """Whether etcd's client has reached no member since the last incident.
-
-    etcd's proxy pauses ever longer between its attempts. Any other client must have had responses, which have ceased
-    before so many seconds of the story: on a busy machine its member can take longer to start than the story lasts.
-    """
-    times = [each.ended for kind in (*CALLS, "event", "renewal") for each in etcds.seen(client, kind)
-             if not each.error and each.ended <= etcds.ended]
-    if any(etcds.ended - each < story.calm_seconds for each in times):
-        return False
-    return story.clients[client].front == "grpc-proxy" or max(times, default=math.inf) < etcds.began + seconds
-
-
-def has_compacted(etcds: Outcome, client: int, seconds: float) -> bool:
-    """Whether etcd has compacted the beginning of that client's watches after so many seconds of the story.
-
-    Its retention begins anew with each start and each leader. Until then it has no watch to end.
-    """
-    first = min((each.revision for each in etcds.seen(client, "created")), default=0)
-    return any(revision > first for moment, revision in etcds.compactions if moment <= etcds.began + seconds)
 
 
 def first_losses(outcome: Outcome, client: int) -> list[Record]:

@@ -13,7 +13,7 @@ from twins import story as parts
 from twins.drawing import DAMAGES, KINDS, draw
 from twins.faults import ETCDS_OWN_PANIC, faults
 from twins.incidents import Incidents
-from twins.judging import differences, lasting_differences
+from twins.judging import differences
 from twins.outcome import LastRead, Outcome
 from twins.story import Client, Incident, Setup, Story
 
@@ -60,32 +60,32 @@ def outcome(records, **of_members):
     return Outcome(0, SECONDS, [records], **of_members)
 
 
-def found(ours, etcds, **of_members):
-    etcds = outcome(etcds, received={1: 10**8}, compactions=[(1, 101)])
-    return [each.what for each in differences(STORY, outcome(ours, **of_members), etcds)]
+def found(ours, etcds):
+    return [each.what for each in differences(STORY, outcome(ours), outcome(etcds))]
+
+
+def compacted(revision, moment=SECONDS):
+    return at(moment, "lost watch", revision=revision, error=COMPACTED)
 
 
 @pytest.fixture
 def report(monkeypatch, tmp_path):
-    """Judges made-up plays, each a pair of outcomes. It has to use all of them, and keep the logs of any difference."""
-    def judge(*plays, has_doubts=False):
-        def play_once(_, __, folder):
-            folder.mkdir()
-            return left.pop(0)
-
-        left = list(plays)
-        monkeypatch.setattr(playing, "play_once", play_once)
+    """Judges a made-up play. It must not be repeated, and its logs must be kept if there is anything to report."""
+    def judge(ours, etcds):
+        left = [(ours, etcds)]
+        monkeypatch.setattr(playing, "play_once", lambda *_: left.pop())
         monkeypatch.setattr(tempfile, "tempdir", logs := tempfile.mkdtemp(dir=tmp_path))
-        text = playing.report_of(STORY, tmp_path)
-        assert not left
-        assert len(list(pathlib.Path(logs).glob("*/play-*"))) == len(plays) * bool(text or has_doubts)
-        return text
+        result = playing.report_of(STORY, tmp_path)
+        assert any(pathlib.Path(logs).iterdir()) == (logs in str(result)) == (result.verdict != "passes")
+        return result
 
     return judge
 
 
 SOUND, SLOW = outcome(writes()), outcome(outage(5))
 HUNG = Outcome(0, 0, [], failure="status 1")
+NOT_HAPPENED = "a watch ends by a compaction that has not happened"
+HAS_LEFT = "a watch ends by a compaction that has left its revision"
 FAULTS = [
     ("ends", outcome(writes(), deaths={2: "status -11"})),
     ("does not come to its end", HUNG),
@@ -104,6 +104,14 @@ FAULTS = [
     ("an event twice, or out of order", outcome(watch([*range(100, 200), 199]))),
     ("a watch misses an event", outcome(watch([100, *range(102, 200)]))),
     ("a watch misses an event", outcome(watch(range(101, 200)))),
+    (NOT_HAPPENED, outcome([*watch(range(100, 150)), compacted(160)])),
+    (NOT_HAPPENED, outcome([*watch(range(100, 150)), compacted(160)], compactions=[(5, 120), (19, 170)])),
+    (NOT_HAPPENED, outcome([*watch(range(100, 150)), compacted(160, moment=10)], compactions=[(15, 160)])),
+    (HAS_LEFT, outcome([*watch(range(100, 150)), compacted(150)], compactions=[(15, 150)])),
+    (HAS_LEFT, outcome([*watch(()), compacted(99)], compactions=[(1, 99)])),
+    (HAS_LEFT, outcome([*watch(()), compacted(120, 10), compacted(120)], compactions=[(5, 120)])),
+    (HAS_LEFT, outcome([*watch(()), compacted(120, 10), at(11, "created", revision=155), compacted(150)],
+                       compactions=[(5, 120), (15, 150)])),
 ]
 
 
@@ -111,9 +119,25 @@ FAULTS = [
 def test_a_fault_fails_at_first_sight_whatever_etcd_did(report, what, ours):
     assert [each.split(": ")[1] for each in faults(STORY, ours)] == [what]
     for etcds in (SOUND, ours, HUNG):
-        assert what in report((ours, etcds))
-    assert what in report((SLOW, SOUND), (ours, SOUND))
-    assert not report((SOUND, outcome(writes(), deaths=ours.deaths)))
+        assert what in str(result := report(ours, etcds)) and result.verdict == "fails"
+    assert report(SOUND, outcome(writes(), deaths=ours.deaths)).verdict == "passes"
+
+
+@pytest.mark.parametrize(("events", "revision"), [(range(100, 150), 151), ((), 100)], ids=["behind", "quiet"])
+def test_a_watch_may_end_once_our_cluster_has_compacted_its_revision(report, events, revision):
+    ours = outcome([*watch(events), compacted(revision)], compactions=[(15, revision)])
+    assert report(ours, SOUND).faults == []
+    assert report(outcome(ours.records[0]), ours).verdict == "fails"
+
+
+@pytest.mark.parametrize(("what", "records"), [
+    ("a watch ends without a cause", [*watch(()), compacted(120)]),
+    ("a call loses its connection", writes(0.1, f"{UNAVAILABLE}connection reset"))])
+def test_a_story_can_forbid_that_a_stream_ends(what, records):
+    ours, story = outcome(records, compactions=[(5, 120)]), dataclasses.replace(STORY, keeps_streams=True)
+    assert [each.split(": ")[1] for each in faults(story, ours)] == [what]
+    assert faults(STORY, ours) == []
+    assert eval(str(story), vars(parts)) == story
 
 
 def test_a_watch_that_was_never_created_is_a_fault():
@@ -128,14 +152,15 @@ def test_only_a_member_of_etcd_may_end_and_only_on_a_shrunk_volume(kind, of_etcd
     assert bool(faults(story, outcome(writes(), deaths={1: "status 1"}))) == is_fault
 
 
-def test_a_play_that_etcd_has_spoilt_is_repeated(report):
-    assert not report((SOUND, HUNG), (SOUND, SOUND))
-    assert not report((Outcome(0, 0, [], failure=ETCDS_OWN_PANIC), SOUND), (SOUND, SOUND))
+def test_a_play_that_etcd_has_spoilt_is_judged_as_far_as_it_can_be(report):
+    assert report(SOUND, HUNG).verdict == "passes with remarks"
+    with pytest.raises(playing.Unplayable):
+        report(Outcome(0, 0, [], failure=ETCDS_OWN_PANIC), SOUND)
 
 
-def test_a_difference_in_timing_needs_further_plays(report):
-    assert not report((SLOW, SOUND), (SOUND, SOUND), has_doubts=True)
-    assert "wait longer" in report(*[(SLOW, SOUND)] * playing.PLAYS_MAX)
+def test_a_difference_in_timing_is_only_reported(report):
+    result = report(SLOW, SOUND)
+    assert result.verdict == "passes with remarks" and "wait longer" in str(result)
 
 
 @pytest.mark.parametrize(("what", "ours", "etcds"), [
@@ -176,9 +201,8 @@ def test_harm_is_a_difference_only_if_our_client_has_it(what, ours, etcds):
     (outage(0.8), writes()),
     ([*writes(), at(4, "lost watch", error=NO_LEADER)], writes(4, TIMEOUT)),
     ([at(10, "lost lease")], renewals(silent=10)),
-    ([at(15, "lost watch", error=COMPACTED)], [at(SECONDS + 1, "lost watch", error=COMPACTED)]),
 ], ids=["stray", "longer-outage", "refusal-for-timeout", "near-the-limit", "wait-for-failure", "longer-election",
-        "busy-machine", "leader", "session", "same-end-later"])
+        "busy-machine", "leader", "session"])
 def test_what_chance_explains_is_no_difference(ours, etcds):
     assert found(ours, etcds) == []
 
@@ -190,18 +214,9 @@ def test_only_few_attempts_in_a_long_outage_excuse_a_refusal(attempts, seconds, 
     assert bool(differences(story, ours, etcds)) == is_harm
 
 
-def test_a_difference_lasts_only_if_our_best_play_is_worse_than_etcds_worst():
-    def lasts(*outages):
-        plays = [[Outcome(0, SECONDS, [writes(each, TIMEOUT)]) for each in play] for play in outages]
-        return bool(lasting_differences(STORY, plays))
-
-    assert lasts((6, 1), (7, 2))
-    assert not lasts((6, 1), (1, 1))
-    assert not lasts((6, 1), (12, 6))
-
-
-def test_a_member_may_not_be_flooded():
-    assert found([], [], received={1: 10**9, 2: 10**8}) == ["is flooded"]
+def test_a_member_may_not_be_flooded(report):
+    ours, etcds = outcome(writes(), received={1: 10**9, 2: 10**8}), outcome(writes(), received={1: 10**8})
+    assert [each.split(": ")[:2] for each in report(ours, etcds).faults] == [["member 1", "is flooded"]]
 
 
 def test_a_seed_always_gives_the_same_story_which_prints_as_python():
@@ -216,26 +231,3 @@ def test_the_seeds_draw_every_habit_front_and_incident():
     assert {each.front for each in clients} == set(typing.get_args(parts.Front))
     kinds = {incident.kind for each in stories for incident in each.incidents}
     assert kinds == {*KINDS, *DAMAGES, "rotate"} <= set(vars(Incidents))
-
-
-@pytest.mark.parametrize(("front", "etcds", "is_worse"), [
-    ("grpc-proxy", writes(SECONDS, TIMEOUT), False), ("grpc-proxy", writes(), True),
-    ("direct", writes(SECONDS, TIMEOUT), True)])
-def test_a_compacted_watch_is_no_worse_than_one_behind_a_proxy_that_has_not_come_back(front, etcds, is_worse):
-    story = Story(Setup(), [Client(("write", "quiet-watch"), (1,), front)], [Incident("restart", (1,))])
-    ours = outcome([*writes(), at(5, "lost watch", error=COMPACTED)])
-    etcds = outcome(etcds, compactions=[(1, 101)])
-    assert [each.what for each in differences(story, ours, etcds)] == ["more watches end"] * is_worse
-
-
-@pytest.mark.parametrize(("last_response", "is_worse"), [(4, False), (6, True), (SECONDS - 1, True)])
-def test_a_compacted_watch_is_no_worse_than_one_whose_member_has_not_come_back(last_response, is_worse):
-    story = Story(Setup(), [Client(("quiet-watch", "session"), (1,))], [Incident("restart", (1,))])
-    etcds = outcome([at(0, "renewal"), at(last_response, "renewal")], compactions=[(1, 101)])
-    assert bool(differences(story, outcome([at(5, "lost watch", error=COMPACTED)]), etcds)) == is_worse
-
-
-@pytest.mark.parametrize(("compaction", "is_worse"), [((4, 101), True), ((6, 101), False), ((4, 100), False)])
-def test_a_compacted_watch_is_worse_only_if_etcd_has_compacted_too(compaction, is_worse):
-    etcds = outcome([*writes(), at(0, "created", "quiet", revision=100)], compactions=[compaction])
-    assert bool(differences(STORY, outcome([*writes(), at(5, "lost watch", error=COMPACTED)]), etcds)) == is_worse

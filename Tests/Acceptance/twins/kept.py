@@ -11,7 +11,7 @@ STORIES = {
         Setup(has_users=True),
         [Client(("quiet-watch",), members, has_password=True) for members in (ALL, FROM_FOLLOWER, (2,))],
         [Incident("cut", ALL, at=0.5, seconds=4)],
-        calm_seconds=4),
+        calm_seconds=4, keeps_streams=True),
     "a-login-outlasts-the-loss-of-the-leader": Story(
         Setup(has_users=True),
         [Client(("write", "quiet-watch"), (2, 1, 3), front="nginx", has_password=True, deadline=10) for _ in range(2)],
@@ -20,17 +20,18 @@ STORIES = {
     "nginx-disables-no-member": Story(
         Setup(),
         [Client(("quiet-watch", "session", "write", "read"), ALL, front="nginx", deadline=10)],
-        [Incident("cut", ALL, at=0.5, seconds=4.5)]),
+        [Incident("cut", ALL, at=0.5, seconds=4.5)],
+        keeps_streams=True),
     "quiet-watches-outlast-a-cut-and-a-compaction": Story(
         Setup(retention_seconds=1),
         [Client(("write",), (1,)), Client(("quiet-watch",), FROM_FOLLOWER)],
         [Incident("cut", (3,), at=0.5, seconds=4)],
-        calm_seconds=2),
+        calm_seconds=2, keeps_streams=True),
     "an-evicted-page-resets-no-connection": Story(
         Setup(),
         [Client(("write", "read", "quiet-watch"), (3,), deadline=10) for _ in range(3)],
         [Incident("hang", (3,), at=0.5, seconds=3), Incident("evict", (3,), at=0.7)],
-        calm_seconds=1),
+        calm_seconds=1, keeps_streams=True),
     "few-attempts-outlast-a-lost-majority": Story(
         Setup(),
         [Client(("write",), ALL, deadline=10, attempts=attempts) for attempts in (3, 14)],
@@ -45,13 +46,13 @@ STORIES = {
         Setup(),
         [Client(("quiet-watch",), FROM_FOLLOWER)],
         [Incident("cut", (3,), at=0.5, seconds=3.5)],
-        calm_seconds=1),
+        calm_seconds=1, keeps_streams=True),
     "a-watch-of-the-proxy-outlasts-a-pause": Story(
         Setup(retention_seconds=1),
         [Client(("write",), (1,)), Client(("quiet-watch",), (2, 3), front="grpc-proxy")],
         # Our proxy chooses its member by chance, so both pause in turn.
         [Incident("freeze", (2,), at=1.5, seconds=2.5), Incident("freeze", (3,), at=4.5, seconds=2.5)],
-        calm_seconds=0.5),
+        calm_seconds=0.5, keeps_streams=True),
     "a-renewal-at-the-proxy-outlasts-a-cut": Story(
         Setup(),
         [Client(("renew-once",), (3,), front="grpc-proxy", deadline=None)],

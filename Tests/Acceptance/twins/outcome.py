@@ -22,7 +22,7 @@ class Outcome:
     ended: float
     # What each client has seen, in the order of the story.
     records: list[list[Record]]
-    # The numbers of the members that have ended by themselves, with what is known of it.
+    # The numbers of the members that have ended by themselves or broken an invariant, with what is known of it.
     deaths: dict[int, str] = dataclasses.field(default_factory=dict)
     # The bytes that each member has got from the network, by its number.
     received: dict[int, int] = dataclasses.field(default_factory=dict)

@@ -1,6 +1,7 @@
 """Plays a story on both clusters at the same time, so that a busy machine hits them alike."""
 
 import contextlib
+import dataclasses
 import os
 import pathlib
 import pickle
@@ -11,19 +12,34 @@ import tempfile
 
 from framework.members.servers import OURS, REAL
 from twins.faults import faults
-from twins.judging import lasting_differences
+from twins.judging import differences, floods
 from twins.outcome import Outcome
 from twins.story import Story
 
 # When the first process of these namespaces ends, all others do.
 UNSHARE = ["unshare", "--net", "--mount", "--pid", "--mount-proc", "--kill-child"]
-# A difference in timing has to show in so many plays if chance can make it, and otherwise in two. Of two plays on etcd
-# alone, one is worse than the other in a fifth of the stories: another member has won an election, or TCP has paused.
-PLAYS_MAX = 4
 
 
 class Unplayable(Exception):
-    """etcd has kept the story from coming to its end, so there is nothing to compare with."""
+    """A member of etcd in our cluster has kept the story from coming to its end, so there is nothing to judge."""
+
+
+@dataclasses.dataclass
+class Report:
+    # Any of these fails the story.
+    faults: list[str]
+    # The differences in timing, or why there are none to tell.
+    remarks: list[str]
+    # Where the logs are, and what the story was.
+    ending: str
+
+    @property
+    def verdict(self) -> str:
+        return "fails" if self.faults else "passes with remarks" if self.remarks else "passes"
+
+    def __str__(self) -> str:
+        lines = [*(f"fault: {each}" for each in self.faults), *(f"remark: {each}" for each in self.remarks)]
+        return "\n".join([*lines, self.ending]) if lines else ""
 
 
 class Side:
@@ -65,31 +81,22 @@ def play_once(story: Story, program: pathlib.Path, folder: pathlib.Path) -> tupl
     return ours, etcds
 
 
-def report_of(story: Story, program: pathlib.Path, plays_max: int = PLAYS_MAX) -> str:
-    """Tells the faults of any play, or the differences in timing that show in every play. `program` is GoOrdinary.
+def report_of(story: Story, program: pathlib.Path) -> Report:
+    """Plays the story once. `program` is GoOrdinary.
 
-    It is empty if there are none. The logs and the records of the clients are kept if any play has had a difference.
+    The logs and the records of the clients are kept if there is anything to report.
     """
     folder = pathlib.Path(tempfile.mkdtemp(prefix="etcd-twins-"))
-    plays, failures, found = [], 0, []
-    while len(plays) < plays_max:
-        logs = folder / f"play-{len(plays) + failures + 1}"
-        ours, etcds = play_once(story, program, logs)
-        if certain := faults(story, ours):
-            return "\n".join([*certain, f"The logs are in {logs}. The story:", str(story)])
-        if failure := etcds.failure or ours.failure:
-            if (failures := failures + 1) == 2:
-                raise Unplayable(f"{failure}The logs are in {folder}.")
-            continue
-        plays.append((ours, etcds))
-        doubts, found = found, lasting_differences(story, plays)
-        if not found:
-            if doubts:
-                print(*doubts, f"Play {len(plays)} has not confirmed that. The logs are in {folder}.", sep="\n")
-            else:
-                shutil.rmtree(folder)
-            return ""
-        if len(plays) >= 2 and not all(each.may_be_chance for each in found):
-            break
-    ending = f"That was so in {len(plays)} plays, whose logs are in {folder}. The story:"
-    return "\n".join([*map(str, found), ending, str(story)])
+    ours, etcds = play_once(story, program, folder)
+    report = Report(faults(story, ours), [], f"The logs are in {folder}. The story:\n{story}")
+    if ours.failure:
+        if not report.faults:
+            raise Unplayable(f"{ours.failure}The logs are in {folder}.")
+    elif etcds.failure:
+        report.remarks.append(f"etcd's cluster has not come to the end, so nothing is compared: {etcds.failure}")
+    else:
+        report.faults += map(str, floods(story, ours, etcds))
+        report.remarks += map(str, differences(story, ours, etcds))
+    if report.verdict == "passes":
+        shutil.rmtree(folder)
+    return report

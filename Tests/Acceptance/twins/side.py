@@ -18,6 +18,7 @@ import sys
 import time
 
 from framework.members.clusters import Cluster, Member, ip
+from framework.members.endings import take_faults
 from framework.members.servers import REAL
 from twins.clients import RunningClient, way_of
 from twins.clusters import LOGIN, cluster_of, enable_users
@@ -61,7 +62,11 @@ def play(story: Story, binary: str, program: pathlib.Path, folder: pathlib.Path)
                  if binary != REAL and each.is_running}
         for each in cluster.members:
             incidents.note_death(each)
-        return Outcome(began, began + story.seconds, records, incidents.deaths, received, reads, compactions(cluster))
+        compacted = compactions(cluster)
+    # All processes have ended by now, so the log of each is searched for a broken invariant.
+    numbers = {each.name: number for number, each in members.items()}
+    deaths = incidents.deaths | {numbers.get(each.split()[0], 0): each for each in reversed(take_faults())}
+    return Outcome(began, began + story.seconds, records, deaths, received, reads, compacted)
 
 
 def compactions(cluster: Cluster) -> list[tuple[float, int]]:

@@ -103,6 +103,8 @@ class Story:
     incidents: list[Incident]
     # The clients go on for so long after the last incident.
     calm_seconds: float = 5
+    # Whether it is a fault if a watch ends or a call loses its connection. No incident may give a cause for that.
+    keeps_streams: bool = False
 
     @property
     def seconds(self) -> float:
@@ -125,4 +127,4 @@ class Story:
         clients = "".join(f"        {each},  # client {number}\n" for number, each in enumerate(self.clients, 1))
         incidents = "".join(f"        {each},\n" for each in self.incidents)
         return (f"Story(\n    {self.setup},\n    [\n{clients}    ],\n    [\n{incidents}    ],\n"
-                f"    calm_seconds={self.calm_seconds})")
+                f"    calm_seconds={self.calm_seconds}{', keeps_streams=True' * self.keeps_streams})")
