@@ -10,10 +10,9 @@ import pytest
 
 from framework.commands.tools import run
 from framework.members.clusters import Cluster
-from framework.members.servers import OURS, REAL, Server, eventually, free_ports
+from framework.members.servers import OURS, QUICK, REAL, Server, eventually, free_ports
 
 BOTH = pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])
-QUICK = ("--heartbeat-interval=30", "--election-timeout=300")
 
 
 def test_member_add_prints_the_line_of_etcd_for_what_was_asked():
@@ -59,7 +58,8 @@ def test_a_member_that_is_known_under_another_id_says_so_in_the_words_of_etcd(bi
 def test_a_start_that_fails_has_a_fatal_line(binary):
     with Server(binary, "--initial-cluster-state=existing") as server:
         server.flags.append(f"--initial-cluster=m2=http://127.0.0.1:{free_ports(1)[0]}")
-        server.start(wait=False).logged('"level":"fatal"')
+        assert server.start(wait=False).process.wait(30) == 1
+        server.logged('"level":"fatal"')
 
 
 @BOTH
@@ -80,7 +80,7 @@ def test_the_flags_and_probes_of_kubeadm_work(binary, flags):
     with Server(binary, *QUICK, *flags.split(), "--snapshot-count=10000", f"--listen-metrics-urls={metrics}") as server:
         server.start()
         for probe in ("/livez", "/readyz", "/health?exclude=NOSPACE&serializable=true", "/health?serializable=false"):
-            eventually(lambda probe=probe: succeeds(probe), 5)
+            eventually(lambda probe=probe: succeeds(probe))
 
 
 def test_the_image_of_bitnami_turns_authentication_on():

@@ -1,7 +1,6 @@
 """A member whose disk hangs says so, and the guards of the membership know it. No client of a story would notice."""
 
 import math
-import time
 
 import pytest
 
@@ -37,6 +36,14 @@ def test_a_member_whose_database_hangs_beside_a_sound_wal_does_not_pass_for_heal
             eventually(lambda: sick.get("/health")[0] == sick.get("/readyz")[0] == 200)
 
 
+def wait_for_a_message(member):
+    def received():
+        return Metrics(member).total("etcd_network_peer_received_bytes_total")
+
+    before = received()
+    eventually(lambda: received() > before)
+
+
 def test_a_learner_whose_wal_hangs_is_not_promoted_beside_one_voter(shim):
     with HangingCluster(shim, size=1) as cluster:
         (voter,) = cluster.members
@@ -49,7 +56,10 @@ def test_a_learner_whose_wal_hangs_is_not_promoted_beside_one_voter(shim):
         learner_id = f"{learner.status().header.member_id:x}"
         with cluster.delayed(learner, math.inf):
             run(voter, "put", "key", "never synced")
-            time.sleep(3)
+            eventually(lambda: Metrics(learner)["etcd_disk_wal_stalled"] == 1, NOTICE_SECONDS)
+            # Each message of the learner now tells of its hang. The first one counted may be older.
+            for _ in range(2):
+                wait_for_a_message(voter)
             assert voter.etcdctl("member", "promote", learner_id)[0] != 0
             run(voter, "put", "key", "still served")
         eventually(lambda: voter.etcdctl("member", "promote", learner_id)[0] == 0)

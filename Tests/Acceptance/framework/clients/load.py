@@ -9,6 +9,7 @@ import time
 import grpc
 
 from framework.clients.rpc import Client, message
+from framework.members.servers import eventually
 
 
 def connect(member):
@@ -62,10 +63,11 @@ class Writers:
 
     def wait_for_more(self, more, seconds=30):
         """Waits until so many more writes were acknowledged."""
-        target, deadline = self.count + more, time.monotonic() + seconds
-        while self.count < target:
-            assert time.monotonic() < deadline, f"no progress: {self.failures[-3:]}"
-            time.sleep(0.01)
+        target = self.count + more
+        try:
+            eventually(lambda: self.count >= target, seconds)
+        except AssertionError:
+            raise AssertionError(f"no progress: {self.failures[-3:]}") from None
 
     def _write(self, number, rng):
         turn, client = number, None
@@ -149,10 +151,10 @@ class Watcher:
         self._thread.join(timeout=20)
 
     def wait_for(self, revision, seconds=60):
-        deadline = time.monotonic() + seconds
-        while self.next <= revision:
-            assert time.monotonic() < deadline, f"the watch on {self.member.name} is at {self.next}, not {revision}"
-            time.sleep(0.02)
+        try:
+            eventually(lambda: self.next > revision, seconds)
+        except AssertionError:
+            raise AssertionError(f"the watch on {self.member.name} is at {self.next}, not {revision}") from None
 
     def _watch(self):
         while not self._stop.is_set():

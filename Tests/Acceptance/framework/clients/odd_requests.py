@@ -3,7 +3,6 @@
 from framework.clients.rpc import message, outcome
 from framework.migration.mixed import PUT, enable_auth, run, token
 
-QUICK = ["--heartbeat-interval=50", "--election-timeout=500"]
 TXN, OP = message("TxnRequest"), message("RequestOp")
 ODD = [OP(request_put=PUT(key=b"odd")), OP(request_range=message("RangeRequest")(key=b"k", revision=1 << 40))]
 RANGE, DELETE = message("RangeRequest"), message("DeleteRangeRequest")
