@@ -10,12 +10,11 @@ import time
 import grpc
 import pytest
 
-from framework.members.automatic import QUICK
 from framework.members.clusters import Cluster
 from framework.clients.frames import (
     DATA, END_HEADERS, END_STREAM, HEADERS, WINDOW_UPDATE, Connection, frame, request_headers)
 from framework.clients.rpc import Client, message
-from framework.members.servers import OURS, REAL, Server
+from framework.members.servers import OURS, QUICK, REAL, Server
 
 PREFIX, END = b"w/", b"w0"
 OWN_CONNECTION = ("grpc.use_local_subchannel_pool", 1)

@@ -13,7 +13,6 @@ from framework.backup.archives import wait_until_archived
 from framework.clients.load import Watcher, Writers, assert_nothing_lost
 from framework.members.automatic import (
     FOUNDED,
-    QUICK,
     AutomaticCluster,
     ListedCluster,
     put,
@@ -23,7 +22,7 @@ from framework.members.automatic import (
     voters,
 )
 from framework.members.clusters import Cluster
-from framework.members.servers import OURS, REAL, Server, eventually, free_ports
+from framework.members.servers import OURS, QUICK, REAL, Server, eventually, free_ports
 
 HEALED = "the member has healed"
 

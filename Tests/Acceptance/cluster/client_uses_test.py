@@ -83,7 +83,7 @@ def test_workers_and_candidates_wait_until_there_is_space_again(server, client, 
     use("workers", 1)
     programs.start("swift-client", server.endpoint, "page", "A leader")
     grants = grpc_name("grpc_server_started_total", "Lease", "LeaseGrant")
-    eventually(lambda: Metrics(server)[grants] >= 3)
+    eventually(lambda: Metrics(server).so_far(grants) >= 3)
     run(server, "alarm", "disarm")
     eventually(lambda: sorted(programs.lines()) == ["item", "reporting"])
 

@@ -9,8 +9,7 @@ import pytest
 
 from framework.clients.rpc import message, outcome
 from framework.faults.relays import RelayedCluster, join, lead
-from framework.members.automatic import QUICK
-from framework.members.servers import OURS, REAL, eventually, minor_of
+from framework.members.servers import OURS, QUICK, REAL, eventually, minor_of
 
 
 def outgrow_memory(member, count):

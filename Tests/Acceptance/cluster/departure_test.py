@@ -6,8 +6,8 @@ import time
 
 import pytest
 
-from framework.members.automatic import QUICK, AutomaticCluster, ListedCluster, put, unstarted, values, voters
-from framework.members.servers import eventually
+from framework.members.automatic import AutomaticCluster, ListedCluster, put, unstarted, values, voters
+from framework.members.servers import QUICK, eventually
 
 WAITING = "--shutdown-quorum-timeout=1h"
 NEEDED = "not stopping yet"
@@ -101,7 +101,7 @@ def test_a_bare_quorum_that_is_told_to_stop_awaits_the_lowest_name_and_shrinks_t
         terminate(first, *surplus)
         assert_stops(first)
         # This is well over ten election timeouts.
-        time.sleep(10)
+        time.sleep(15)
         assert all(each.process.poll() is None for each in surplus)
         first.lists([first])
         first.start()

@@ -113,6 +113,7 @@ def test_a_member_with_a_full_disk_stops_and_the_others_go_on():
             with cluster:
                 with Writers(cluster.members[1:]) as writers:
                     writers.wait_for_more(100)
+                    victim.process.expect(1)
                     fill(victim.data)
                     # Where the next segment does not fit it ends; where the next flush does not, it waits.
                     deadline = time.monotonic() + 60

@@ -5,12 +5,14 @@ import time
 import pytest
 
 from framework.faults.relays import lead
-from framework.members.automatic import QUICK, put, start, unstarted
+from framework.members.automatic import put, start, unstarted
 from framework.members.clusters import Cluster, NamespaceCluster, in_own_network
 from framework.members.operations import done
-from framework.members.servers import OURS, REAL, eventually
+from framework.members.servers import OURS, QUICK, REAL, eventually
 
 ASKING = "asking for the leadership"
+# A voter asks after ten election timeouts. It shows nothing of a round in which it does not ask.
+ASKING_SECONDS = 13
 
 
 @pytest.mark.parametrize("binary", [pytest.param(OURS, marks=pytest.mark.release), REAL], ids=["ours", "etcd"])
@@ -24,8 +26,7 @@ def test_the_preferred_voter_takes_the_leadership_and_does_not_undo_move_leader(
         preferred.flags.append("--leader-priority=1")
         preferred.start().logged("became leader", seconds=90)
         done(lambda: cluster.leader().etcdctl("move-leader", cluster.ids()[others[0].name]))
-        # It would ask again after ten election timeouts.
-        time.sleep(7)
+        time.sleep(ASKING_SECONDS)
         assert ASKING not in preferred.log_text().partition("became leader")[2]
 
 
@@ -76,8 +77,7 @@ def test_the_preferred_voter_waits_until_it_reaches_as_many_voters_as_the_leader
         part(cluster, preferred, follower)
         preferred.flags.append("--leader-priority=1")
         preferred.start()
-        # It would ask after ten election timeouts.
-        time.sleep(9)
+        time.sleep(ASKING_SECONDS)
         assert ASKING not in preferred.log_text()
         put(follower, b"served")
         cluster.heal()

@@ -2,12 +2,12 @@
 
 import re
 import shutil
-import time
 
 import pytest
 
 from framework.members.clusters import Cluster
 from framework.clients.load import Writers
+from framework.members.operations import done
 from framework.members.servers import free_ports
 
 FLAGS = ["--snapshot-count=500", "--experimental-snapshot-catchup-entries=100", "--log-level=warn"]
@@ -22,19 +22,7 @@ def cluster():
 
 @pytest.fixture()
 def settled(cluster):
-    """--strict-reconfig-check relies only on members that have been connected for 5 s."""
-    time.sleep(5.5)
-
-
-def retried(what, seconds=30):
-    """Runs etcdctl until it succeeds: a cluster needs a moment to see a new link as a steady one."""
-    deadline = time.monotonic() + seconds
-    while True:
-        code, out, err = what()
-        if code == 0:
-            return out
-        assert time.monotonic() < deadline, out + err
-        time.sleep(0.3)
+    cluster.wait_until_settled()
 
 
 def remove(cluster, member):
@@ -42,7 +30,7 @@ def remove(cluster, member):
     def once():
         identity = cluster.ids().get(member.name)
         return (0, "", "") if identity is None else cluster.etcdctl("member", "remove", identity)
-    retried(once)
+    done(once)
 
 
 @pytest.mark.slow
@@ -85,11 +73,11 @@ def test_a_learner_catches_up_and_is_promoted(cluster):
         code, out, err = through_follower.etcdctl("member", "promote", identity)
         assert code != 0 and "can only promote a learner member which is in sync with leader" in err, out + err
         learner.start(wait=False)
-        retried(lambda: learner.etcdctl("endpoint", "status"))
+        done(lambda: learner.etcdctl("endpoint", "status"))
         code, out, err = learner.etcdctl("put", "a", "b")
         assert code != 0 and "rpc not supported for learner" in err, out + err
         assert learner.etcdctl("get", "load/1", "--keys-only", "--consistency=s")[0] == 0
-        out = retried(lambda: through_follower.etcdctl("member", "promote", identity))
+        out = done(lambda: through_follower.etcdctl("member", "promote", identity))
         # etcdctl pads a short id with spaces.
         assert re.search(rf"Member +{identity} promoted in cluster", out)
         writers.wait_for_more(300)

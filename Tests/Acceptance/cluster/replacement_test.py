@@ -5,10 +5,10 @@ import shutil
 import pytest
 
 from framework.commands.doctor import findings
-from framework.members.automatic import QUICK, AutomaticCluster, put, start, values, voters
+from framework.members.automatic import AutomaticCluster, put, start, values, voters
 from framework.members.clusters import Cluster
 from framework.members.operations import done
-from framework.members.servers import OURS, REAL, eventually, free_ports
+from framework.members.servers import OURS, QUICK, REAL, eventually, free_ports
 
 
 def diagnosis(member):

@@ -2,10 +2,10 @@
 
 import pytest
 
-from framework.members.automatic import QUICK, AutomaticCluster, ListedCluster, put, unstarted, values, voters
+from framework.members.automatic import AutomaticCluster, ListedCluster, put, unstarted, values, voters
 from framework.members.clusters import Cluster
 from framework.members.operations import remove
-from framework.members.servers import OURS, REAL, eventually
+from framework.members.servers import OURS, QUICK, REAL, eventually
 
 
 def test_a_forced_start_under_etcd_is_not_held_against_members_that_are_removed_later():

@@ -16,6 +16,8 @@ from framework.members.clusters import Cluster
 from framework.faults.hanging_disks import HangingCluster, shim
 from framework.clients.load import Writers
 from framework.clients.rpc import Client, message
+from framework.members.queues import unread_bytes
+from framework.members.servers import eventually
 
 __all__ = ["shim"]
 
@@ -56,10 +58,7 @@ def grant(member, lease, ttl, key=None):
 
 def wait_until_gone(member, key, seconds=30):
     client = Client(member.endpoint)
-    deadline = time.monotonic() + seconds
-    while client.kv("Range", message("RangeRequest")(key=key)).count:
-        assert time.monotonic() < deadline, f"{key} outlives its lease"
-        time.sleep(0.05)
+    eventually(lambda: not client.kv("Range", message("RangeRequest")(key=key)).count, seconds)
     client.close()
 
 
@@ -129,8 +128,9 @@ def test_a_leader_that_was_paused_does_not_renew_a_lease_that_is_gone():
                     client.lease("LeaseRevoke", message("LeaseRevokeRequest")(ID=lease))
                     client.close()
                     # It lies in the old leader's socket when that one goes on.
+                    before = unread_bytes(leader)
                     stream.ask(lease)
-                    time.sleep(0.2)
+                    eventually(lambda leader=leader, before=before: unread_bytes(leader) > before)
                 finally:
                     os.kill(leader.process.pid, signal.SIGCONT)
                 assert next(stream.answers).TTL == 0

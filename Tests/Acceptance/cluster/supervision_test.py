@@ -3,7 +3,6 @@
 import json
 import shutil
 import socket
-import urllib.request
 
 import pytest
 
@@ -17,25 +16,19 @@ from framework.faults.foreign_files import check, put_foreign
 from framework.faults.lost_state import FORCE, LAZY
 from framework.members.automatic import (
     FOUNDED,
-    QUICK,
     AutomaticCluster,
     ListedCluster,
     put,
     start,
+    told_origin,
     unstarted,
     values,
     voters,
 )
 from framework.members.clusters import Cluster
-from framework.members.servers import ETCDUTL, OURS, REAL, Server, eventually, free_ports
+from framework.members.servers import ETCDUTL, OURS, QUICK, REAL, Server, eventually, free_ports
 
 FOREIGN = "peers of this member serve another cluster"
-
-
-def told_origin(member):
-    request = urllib.request.Request(member.peer_url + "/members", headers={"X-Report": "plain"})
-    with urllib.request.urlopen(request, timeout=20) as response:
-        return int(response.headers.get("X-Cluster-Origin", "0"), 16)
 
 
 @pytest.mark.parametrize("role", ["follower", "leader"])

@@ -151,7 +151,7 @@ def test_the_check_for_corruption_sees_a_member_of_etcd(real):
         other.start()
         ours.stop()
         ours.flags.append("--experimental-initial-corrupt-check=true")
-        ours.start(wait=False)
+        assert ours.start(wait=False).process.wait(timeout=60) == 1
         ours.logged("found different hash values")
 
 

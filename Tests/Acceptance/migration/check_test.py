@@ -16,11 +16,10 @@ from framework.commands.checks import as_ours, assert_refused_untouched, check, 
 from framework.faults.small_disks import leave_free, on_small_disk
 from framework.host.name_service import NameService
 from framework.members.clusters import Cluster, in_own_network
-from framework.members.servers import ETCDCTL_3_4, REAL, REAL_3_4, Server, free_ports
+from framework.members.servers import ETCDCTL_3_4, QUICK, REAL, REAL_3_4, Server, free_ports
 from framework.security.certificates import LOCAL, SecureCluster, make
 
 POINTS = ["flags", "addresses", "certificates", "data directory", "disk space", "peers", "releases"]
-QUICK = ("--heartbeat-interval=50", "--election-timeout=500")
 
 
 def assert_wrong(server, flags, /, **expected):

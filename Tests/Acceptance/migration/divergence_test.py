@@ -8,12 +8,12 @@ import threading
 
 import pytest
 
-from framework.clients.odd_requests import ODD, OP, QUICK, TXN, alarm, member_id
+from framework.clients.odd_requests import ODD, OP, TXN, alarm, member_id
 from framework.clients.rpc import message, outcome
 from framework.commands.tools import PROGRAMS
 from framework.commands.tools import run as run_tool
 from framework.members.judges import needs_3_5, spelled_for
-from framework.members.servers import OURS, REAL, REAL_3_4, eventually, free_ports, minor_of
+from framework.members.servers import OURS, QUICK, REAL, REAL_3_4, eventually, free_ports, minor_of
 from framework.migration.mixed import BOTH, PUT, enable_auth, lead, mixed, run, swap, token
 
 
@@ -232,7 +232,7 @@ def test_learners_leases_alarms_and_tokens_work_whichever_kind_leads(real):
             metadata = token(giver, "root", "secret")
             # etcd may judge a token before it has applied its entry.
             eventually(lambda taker=taker, metadata=metadata: outcome(
-                taker.client().kv, "Put", PUT(key=b"k"), metadata=metadata)[0] == "ok", seconds=10)
+                taker.client().kv, "Put", PUT(key=b"k"), metadata=metadata)[0] == "ok")
         promote = ["--user=root:secret", "member", "promote", name]
         if real == REAL_3_4:
             assert "send it to the leader itself" in ours.etcdctl(*promote)[2]

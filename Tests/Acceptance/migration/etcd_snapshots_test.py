@@ -19,11 +19,10 @@ from framework.faults.relays import (
     run,
 )
 from framework.members.judges import needs_3_5
-from framework.members.servers import OURS, REAL, REAL_3_4, Server, eventually
+from framework.members.servers import OURS, QUICK, REAL, REAL_3_4, Server, eventually
 
 BOTH = pytest.mark.parametrize("real", [REAL_3_4, REAL], ids=["3.4", "3.5"])
-FLAGS = ["--snapshot-count=5", "--strict-reconfig-check=false", "--bcrypt-cost=4", "--heartbeat-interval=20",
-         "--election-timeout=500"]
+FLAGS = ["--snapshot-count=5", "--strict-reconfig-check=false", "--bcrypt-cost=4", *QUICK]
 
 
 def forget_log(member):
@@ -129,7 +128,7 @@ def test_a_member_is_removed_or_swapped_while_it_receives_a_snapshot(leader, rec
         try:
             eventually(lambda: leaver.relay.faults and leaver.files("tmp*"))
             remove(cluster, leaver)
-            eventually(lambda: not leaver.is_running)
+            leaver.process.wait(timeout=30)
             assert not leaver.files("0*")
         finally:
             leaver.remove()

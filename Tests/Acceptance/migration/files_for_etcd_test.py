@@ -6,7 +6,7 @@ import pytest
 
 from framework.clients.rpc import Client
 from framework.faults.damage import PUT, count_keys, put_many
-from framework.members.servers import OURS, REAL, Server
+from framework.members.servers import OURS, QUICK, REAL, Server
 from framework.migration.moving import minor_version, revert
 from framework.migration.reverting import files, restart_as, run
 
@@ -22,7 +22,7 @@ def test_etcd_compacts_the_last_leaf_of_a_tree(leaves):
             revision = Client(server.endpoint).kv("Put", PUT(key=b"twice", value=bytes(1000))).header.revision
         server.stop()
         assert revert(server, minor_version(REAL))[0] == 0
-        server.flags = ["--heartbeat-interval=10", "--election-timeout=100"]
+        server.flags = [*QUICK]
         run(restart_as(server, REAL), f"compact --physical {revision}")
         run(server, "del key --prefix")
         run(server, f"compact --physical {revision + 1}")

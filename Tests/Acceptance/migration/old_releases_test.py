@@ -12,7 +12,6 @@ import pytest
 from framework.clients.load import Watcher, Writers
 from framework.clients.odd_requests import (
     ODD,
-    QUICK,
     RANGE,
     TXN,
     add_alice,
@@ -31,7 +30,7 @@ from framework.faults.lagging import ONE_SEGMENT, drop_segment
 from framework.host.rights import needs_namespaces
 from framework.members.clusters import Cluster, Member
 from framework.members.operations import restore, start_together
-from framework.members.servers import OURS, REPOSITORY, eventually, free_ports, minor_of
+from framework.members.servers import OURS, QUICK, REPOSITORY, eventually, free_ports, minor_of
 from framework.migration.debian_machines import ENDPOINTS, THREE_MEMBERS, debian, on, section
 from framework.migration.debian_machines import run as run_on_machines
 from framework.migration.mixed import PUT, cluster_version, enable_auth, run, swap, token

@@ -9,9 +9,11 @@ import pytest
 from framework.backup.restores import restore, save
 from framework.clients.rpc import Client, message, outcome
 from framework.commands.tools import PROGRAMS
-from framework.faults.damage import count_keys, put_many, segments, wait_for_spare
+from framework.faults.damage import count_keys, flush, put_many, segments, wait_for_spare
+from framework.faults.relays import lead
+from framework.members.automatic import start, told_origin
 from framework.members.clusters import Cluster
-from framework.members.servers import OURS, REAL, REAL_3_4, Server, eventually
+from framework.members.servers import OURS, QUICK, REAL, REAL_3_4, Server, eventually
 from framework.migration.moving import minor_version, revert
 from framework.migration.reverting import files, restart_as, run
 
@@ -62,7 +64,7 @@ def test_etcd_serves_all_that_was_stored_and_the_member_comes_over_again(real):
 
 
 def test_a_crash_at_any_step_leaves_a_directory_of_one_kind(tmp_path):
-    with Server(REAL, "--snapshot-count=50", "--heartbeat-interval=10", "--election-timeout=100") as server:
+    with Server(REAL, "--snapshot-count=50", *QUICK) as server:
         taken_over(server).stop()
         directory, kinds = server.data / "d", []
         subprocess.run(["cp", "-a", "--sparse=always", directory, tmp_path / "saved"], check=True)
@@ -99,23 +101,21 @@ def test_what_cannot_work_is_refused_and_changes_nothing(tmp_path):
         assert count_keys(server.start()) == 1
 
 
-def stops_right_after_a_put(member):
-    """A later entry that it has not applied, such as its own publication, would also hide replaced ones from etcd."""
-    run(member.start(), "put kept 1")
-    member.stop()
-    dump = subprocess.check_output([f"{PROGRAMS}/etcd-dump-logs", member.data / "d"], text=True)
-    return 'put:<key:"kept"' in [line for line in dump.splitlines() if "\tnorm\t" in line][-1]
-
-
 def test_entries_that_a_new_leader_has_replaced_do_not_come_back():
     with Cluster(binary=REAL) as cluster:
         member = cluster.members[0]
         eventually(lambda: JUDGE + ".0" in member.get("/version")[1])
+        *others, old = cluster.members
+        # The Puts have to reach it before it steps down for lack of a quorum.
+        old.flags = ["--election-timeout=30000"]
         for each in cluster.members:
             each.stop()
             restart_as(each, OURS)
-        old, others = cluster.leader(), cluster.followers()
-        # The Puts have to reach the leader before it steps down, so their connection is made first.
+        # The leader names the history by an entry of its own, which must not come later.
+        for each in cluster.members:
+            eventually(lambda each=each: told_origin(each))
+            flush(each)
+        lead(cluster, old)
         client = old.client()
         client.kv("Range", message("RangeRequest")(key=b"never"))
         for each in others:
@@ -126,11 +126,14 @@ def test_entries_that_a_new_leader_has_replaced_do_not_come_back():
         eventually(lambda: segments(old)[-1].read_bytes().count(b"never") == 40)
         old.kill()
         assert all(outcome(answer.result)[0] == "error" for answer in answers)
-        for each in others:
-            each.start(wait=False)
+        start(others)
         # Until an entry of the new term is committed, the old leader could win the next election.
         run(cluster.leader(), "put kept 1")
-        eventually(lambda: stops_right_after_a_put(old))
+        # All have published their attributes, so this Put is the last entry. One behind it that the member has not
+        # applied would hide the replaced ones from etcd.
+        old.flags = []
+        run(old.start(), "put kept 1")
+        old.stop()
         code, _, err = revert(old, JUDGE)
         assert code == 1 and "more writes" in err
         put_many(old.start(), 40)

@@ -10,7 +10,7 @@ import random
 import grpc
 import pytest
 
-from framework.members.servers import OURS, REAL, REAL_3_4, eventually
+from framework.members.servers import OURS, QUICK, REAL, REAL_3_4, eventually
 from framework.migration.moving import MovingCluster, insist, minor_version, under_load
 
 # No lease of 5 s may end, and no writer may pause for 2 s.
@@ -164,7 +164,7 @@ DECK = ["swap"] * 4 + [
 @pytest.mark.slow
 def test_random_steps_in_a_mixed_cluster(tmp_path):
     count, seed = int(os.environ.get("MIXED_STEPS", len(DECK))), int(os.environ.get("MIXED_SEED", "1"))
-    flags = ["--heartbeat-interval=50", "--election-timeout=500", "--strict-reconfig-check=false", "--pre-vote"]
+    flags = [*QUICK, "--strict-reconfig-check=false", "--pre-vote"]
     with MovingCluster(tmp_path, REAL, *flags) as cluster, under_load(cluster) as watcher:
         steps, order = Steps(cluster, watcher, seed), random.Random(seed)
         cluster.members[0].swap()

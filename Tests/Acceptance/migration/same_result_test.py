@@ -8,7 +8,6 @@ from framework.clients.odd_requests import (
     DELETE,
     ODD,
     OP,
-    QUICK,
     RANGE,
     add_alice,
     alarm,
@@ -19,7 +18,7 @@ from framework.clients.odd_requests import (
     txn,
 )
 from framework.members.clusters import Cluster
-from framework.members.servers import OURS, REAL, eventually, minor_of
+from framework.members.servers import OURS, QUICK, REAL, eventually, minor_of
 from framework.migration.mixed import BOTH, assert_all_serve, lead, mixed, run, swap, token
 
 

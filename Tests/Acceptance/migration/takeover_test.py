@@ -16,7 +16,7 @@ from framework.commands.tools import etcdctl
 from framework.faults.damage import refused
 from framework.members.clusters import Cluster
 from framework.members.operations import both_ways, served, start_together
-from framework.members.servers import OURS, REAL, REAL_3_4, Server
+from framework.members.servers import OURS, REAL, REAL_3_4, Server, eventually
 from framework.migration.takeovers import FORMATS, database, hash_of, seen
 
 ROOT = ["--user", "root:secret"]
@@ -55,10 +55,12 @@ def fill(server):
 
 def start(server):
     """Starts it and waits until it answers: /health fails while an alarm is on."""
+    def answers():
+        assert server.process.poll() is None, server.log_text()[-3000:]
+        return server.etcdctl(*ROOT, "get", "k3", "--keys-only")[0] == 0
+
     server.start(wait=False)
-    deadline = time.monotonic() + 60
-    while server.etcdctl(*ROOT, "get", "k3", "--keys-only")[0] != 0:
-        assert server.process.poll() is None and time.monotonic() < deadline, server.log_text()[-3000:]
+    eventually(answers, seconds=60)
 
 
 def take_over(server):
@@ -198,10 +200,7 @@ def test_an_etcd_that_has_purged_its_old_log_is_taken_over():
         server.kill()
         server.start()  # It purges at start, and then every 30 s.
         first = server.data / "d/member/wal/0000000000000000-0000000000000000.wal"
-        deadline = time.monotonic() + 40
-        while first.exists():
-            assert time.monotonic() < deadline, "etcd keeps its first segment"
-            time.sleep(0.1)
+        eventually(lambda: not first.exists(), seconds=40)
         before = hash_of(server)
         server.kill()
         take_over(server)

@@ -11,10 +11,10 @@ from framework.backup.restores import BUMP, MISMATCH, restore, save
 from framework.commands.doctor import findings
 from framework.faults.damage import put_many
 from framework.faults.lost_state import FORCE
-from framework.members.automatic import QUICK, AutomaticCluster, ListedCluster, put, start, unstarted, values, voters
+from framework.members.automatic import AutomaticCluster, ListedCluster, put, start, unstarted, values, voters
 from framework.members.clusters import Cluster
 from framework.members.operations import done, join
-from framework.members.servers import ETCDUTL, OURS, REAL, eventually
+from framework.members.servers import ETCDUTL, OURS, QUICK, REAL, eventually
 from framework.migration.moving import minor_version, revert
 
 DELETE = "data-dir used by this member must be removed"

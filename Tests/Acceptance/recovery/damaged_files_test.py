@@ -12,17 +12,14 @@ import pytest
 
 from framework.clients.rpc import Client, message, outcome
 from framework.faults.damage import PUT, count_keys, flip, put_many, refused, segments, snapshots, wait_until_logged
-from framework.members.servers import OURS, Server
+from framework.members.servers import OURS, Server, eventually
 
 PAGE = 4096
 BRANCH, LEAF, OVERFLOW, META = 1, 2, 4, 8
 
 
 def wait_for_snapshots(server, count=1):
-    deadline = time.monotonic() + 30
-    while len(snapshots(server)) < count:
-        assert time.monotonic() < deadline, "no snapshot was written"
-        time.sleep(0.02)
+    eventually(lambda: len(snapshots(server)) >= count)
 
 
 @pytest.fixture(scope="module")
@@ -276,6 +273,7 @@ def test_kill_while_the_database_is_worked_on(work):
             for each in writers:
                 each.start()
             client = Client(server.endpoint)
+            eventually(lambda writers=writers: all(each.acknowledged for each in writers))
             end = time.monotonic() + random.uniform(0.5, 1.2)
             while time.monotonic() < end:
                 if work == "defragment":

@@ -9,9 +9,7 @@ import pytest
 from framework.clients.rpc import Client, message
 from framework.faults.damage import PUT, count_keys, flip, put_many, segments
 from framework.faults.healing import EVERYTHING, RECONNECTING, VALUE, answer_of, backup, database, flip_all, scrubbed
-from framework.members.servers import OURS, Server, eventually
-
-QUICK = ["--heartbeat-interval=10", "--election-timeout=100"]
+from framework.members.servers import OURS, QUICK, Server, eventually
 
 
 def stored(server):

@@ -11,10 +11,10 @@ from framework.commands.tools import run
 from framework.faults.advice import KEYS, NO_HEALING, cut_log, damage_log, delete_log, has_keys, refusal
 from framework.faults.damage import count_keys, flush, put_many, segments
 from framework.faults.healing import database, flip_all
-from framework.faults.lost_state import FORCE, HEALED, LAZY, QUICK, assert_whole, crash, delete_state, fill
+from framework.faults.lost_state import FORCE, HEALED, LAZY, assert_whole, crash, delete_state, fill
 from framework.host.rights import needs_namespaces
 from framework.members.clusters import Cluster
-from framework.members.servers import OURS, Server, eventually
+from framework.members.servers import OURS, QUICK, Server, eventually
 
 
 def zero_sector(member, key):

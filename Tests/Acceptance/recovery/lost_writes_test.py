@@ -16,11 +16,11 @@ from framework.commands.tools import run
 from framework.faults.advice import delete_log
 from framework.faults.damage import PUT, count_keys, flush, put_many, segments, wait_for_spare
 from framework.faults.healing import database
-from framework.faults.lost_state import FORCE, LAZY, QUICK
+from framework.faults.lost_state import FORCE, LAZY
 from framework.faults.no_spare import contents
 from framework.host.rights import needs_namespaces
 from framework.members.clusters import Cluster
-from framework.members.servers import OURS, Server, eventually
+from framework.members.servers import OURS, QUICK, Server, eventually
 
 LOST = "has gone on without writes"
 
@@ -38,13 +38,15 @@ def has_told(server):
     return any(LOST in each["text"] for each in findings(server.endpoint))
 
 
+@pytest.mark.timed
 @pytest.mark.parametrize("size", [1, 2])
 def test_below_three_voters_the_database_has_the_writes_that_the_wal_loses(size):
     with Cluster(*QUICK, size=size) as cluster:
         member = cluster.leader()
         put_many(member, 10)
-        time.sleep(0.3)
+        flush(member)
         revision = put_five(member)
+        # With three voters the flush would come only after 5 s.
         time.sleep(1.5)
         for each in cluster.members:
             each.kill()

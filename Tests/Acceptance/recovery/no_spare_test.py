@@ -261,7 +261,7 @@ def test_a_restored_member_without_its_snapshot_says_that_it_has_no_spare(tmp_pa
         server.start()
         leave_free(server, 1)
         eventually(lambda: not snapshots(server))
-        eventually(lambda: Metrics(server)["etcd_disk_snapshot_missing"] == 1, seconds=5)
+        eventually(lambda: Metrics(server)["etcd_disk_snapshot_missing"] == 1)
         leave_free(server, 100)
         wait_for_spare(server)
         server.kill()

@@ -10,9 +10,9 @@ from framework.faults.advice import KEYS, commands, damage_log, refusal, shell
 from framework.faults.damage import count_keys, flush, put_many, snapshots
 from framework.faults.foreign_files import check, put_foreign
 from framework.faults.healing import database
-from framework.faults.lost_state import QUICK, assert_whole, crash, fill
+from framework.faults.lost_state import assert_whole, crash, fill
 from framework.members.clusters import Cluster
-from framework.members.servers import ETCDUTL, OURS, Server, eventually
+from framework.members.servers import ETCDUTL, OURS, QUICK, Server, eventually
 
 
 @pytest.mark.parametrize("count", [10, 100], ids=["behind", "ahead"])

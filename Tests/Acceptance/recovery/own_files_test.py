@@ -13,7 +13,7 @@ from framework.commands.doctor import findings
 from framework.commands.tools import PROGRAMS, run
 from framework.faults.damage import count_keys, flip, put_many, snapshots, wait_until_logged
 from framework.members.clusters import Cluster
-from framework.members.servers import ETCDCTL_3_4, ETCDUTL, OURS, REAL, REAL_3_4, Server, eventually
+from framework.members.servers import ETCDCTL_3_4, ETCDUTL, OURS, QUICK, REAL, REAL_3_4, Server, eventually
 
 
 def folder(server):
@@ -34,7 +34,7 @@ def back_up_by_etcd(server, name):
 @pytest.fixture
 def taken_over():
     """A member of ours on a directory that etcd has restored, whose log therefore lacks the 30 keys."""
-    with Server(REAL, "--heartbeat-interval=10", "--election-timeout=100") as server:
+    with Server(REAL, *QUICK) as server:
         put_many(server.start(), 30)
         backup = server.data / "backup.db"
         assert server.etcdctl("snapshot", "save", backup)[0] == 0

@@ -12,9 +12,9 @@ from framework.commands.tools import run
 from framework.faults.advice import KEYS, cut_log, damage_log, delete_log
 from framework.faults.damage import PUT, count_keys, flush, last_record_end, put_many, segments
 from framework.faults.healing import EVERYTHING, database
-from framework.faults.lost_state import HEALED, QUICK, assert_whole, crash, delete_state, fill
+from framework.faults.lost_state import HEALED, assert_whole, crash, delete_state, fill
 from framework.members.clusters import Cluster
-from framework.members.servers import OURS, REAL, Server, eventually
+from framework.members.servers import OURS, QUICK, REAL, Server, eventually
 from framework.migration.moving import insist, revert
 
 

@@ -11,11 +11,10 @@ from framework.clients.rpc import Client, message
 from framework.faults.damage import flip, last_record_end, segments
 from framework.faults.healing import EVERYTHING, RECONNECTING, answer_of, database
 from framework.members.clusters import Cluster
-from framework.members.servers import eventually
+from framework.members.servers import QUICK, eventually
 
 PAGE = 4096
-FLAGS = ["--snapshot-count=30", "--backend-batch-interval=5ms", "--scrub-interval=50ms", "--heartbeat-interval=20",
-         "--election-timeout=500"]
+FLAGS = ["--snapshot-count=30", "--backend-batch-interval=5ms", "--scrub-interval=50ms", *QUICK]
 KINDS = ["bit", "bit", "bit in a header", "zeros", "misplaced", "cut", "deleted"]
 PARTS = ["database", "database", "snapshots", "database and snapshots", "log", "log", "log"]
 

@@ -17,7 +17,7 @@ from framework.host.page_cache import cached_bytes, database, evict, major_fault
 from framework.host.rights import needs_namespaces
 from framework.members.clusters import Cluster
 from framework.members.metrics import Metrics
-from framework.members.servers import OURS, TEST_PROGRAMS, Server, eventually
+from framework.members.servers import OURS, QUICK, TEST_PROGRAMS, Server, eventually
 
 KEYS, SIZE, LEASE, MIB = 300, 20_000, 7, 1 << 20
 # Each read below needs 1,500 pages. A few of LMDB's and of the binary may be missed, and the first value.
@@ -160,7 +160,7 @@ def test_no_thread_that_serves_waits_for_the_disk(cluster, work):
 @pytest.fixture(scope="module")
 def large():
     """A stopped member whose WAL has three segments, and whose start reads no value."""
-    with Server(OURS, "--snapshot-count=50", "--heartbeat-interval=10", "--election-timeout=100") as server:
+    with Server(OURS, "--snapshot-count=50", *QUICK) as server:
         put_many(server.start(), 300, size=500_000)
         client = Client(server.endpoint)
 
@@ -185,7 +185,7 @@ def rebooted(large):
 
 
 def wait_until_warm(server):
-    eventually(lambda: Metrics(server).values.get("etcd_disk_backend_cold") == 0, 60)
+    eventually(lambda: Metrics(server)["etcd_disk_backend_cold"] == 0, 60)
 
 
 @pytest.mark.parametrize("prefix", [
@@ -248,8 +248,8 @@ def test_snapshots_and_segments_leave_the_cache():
         for number in range(20):
             client.kv("Put", PUT(key=b"%d" % number, value=os.urandom(100_000)))
         eventually(lambda: snapshots(server))
-        eventually(lambda: Metrics(server)['etcd_disk_scrub_last_completed_timestamp_seconds{files="log"}'])
-        eventually(lambda: cached_bytes(*snapshots(server), *segments(server)) < 100_000, 5)
+        eventually(lambda: Metrics(server).so_far('etcd_disk_scrub_last_completed_timestamp_seconds{files="log"}'))
+        eventually(lambda: cached_bytes(*snapshots(server), *segments(server)) < 100_000)
 
 
 @pytest.mark.slow

@@ -5,13 +5,14 @@ import itertools
 import json
 import os
 import shutil
+import signal
 import subprocess
 
 from framework.commands.tools import run
 from framework.faults.damage import refused
 from framework.faults.small_disks import leave_free, on_small_disk, space_asked_for
 from framework.host.rights import needs_namespaces
-from framework.members.servers import OURS, Server, eventually
+from framework.members.servers import OURS, QUICK, Server, eventually
 from framework.migration.takeovers import FORMATS, database, hash_of, seen
 
 
@@ -43,6 +44,7 @@ def survives(server, calls, fault, step):
             return server.get("/health", timeout=2)[0] == 200
 
     server.start(wait=False, prefix=["strace", "-D", "-o", os.devnull, "-e", f"inject={calls}:{fault}:when={step}"])
+    server.process.expect(-signal.SIGKILL if fault == "signal=KILL" else 1)
     eventually(lambda: server.process.poll() is not None or is_ready(), seconds=60)
     return server.process.poll() is None
 
@@ -50,7 +52,7 @@ def survives(server, calls, fault, step):
 def test_a_crash_or_a_full_disk_at_any_step_of_the_conversion_loses_nothing(tmp_path):
     expected, states = unpack(tmp_path), set()
     faults = [(calls, "signal=KILL") for calls in ("/^rename", "fdatasync", "fsync")]
-    with Server(OURS, "--heartbeat-interval=10", "--election-timeout=100") as server:
+    with Server(OURS, *QUICK) as server:
         for calls, fault in [*faults, ("pwrite64", "error=ENOSPC"), ("writev", "error=ENOSPC")]:
             for step in itertools.count(1):
                 shutil.rmtree(server.data / "d", ignore_errors=True)

@@ -28,7 +28,8 @@ def assert_serves(server, count):
 
 def test_a_member_whose_disk_ran_full_starts_when_60_mb_are_freed(tmp_path):
     with on_small_disk(tmp_path, 160) as server:
-        server.start()
+        # It ends if its log meets the full disk before its database does.
+        server.start().process.expect(1)
         client, acknowledged, value = Client(server.endpoint), 0, os.urandom(200_000)
         while outcome(client.kv, "Put", PUT(key=b"%d" % acknowledged, value=value), timeout=10)[0] == "ok":
             acknowledged += 1

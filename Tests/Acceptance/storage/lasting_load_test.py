@@ -14,6 +14,7 @@ from framework.commands.tools import run
 from framework.faults.damage import PUT, count_keys, put_many, segments, snapshots
 from framework.members.clusters import Cluster
 from framework.members.metrics import Metrics
+from framework.members.queues import unaccepted_connections
 from framework.members.servers import OURS, Server, eventually
 
 KEYS, SIZE, ROUNDS = 200, 100_000, 15
@@ -79,5 +80,6 @@ def test_connections_that_come_to_a_quiet_member_are_spread_over_its_event_loops
         before = registered()
         for _ in range(24):
             stack.enter_context(socket.create_connection(("127.0.0.1", server.client_port)))
+            eventually(lambda: not unaccepted_connections(server))
             time.sleep(0.02)
         eventually(lambda: sum(now - then >= 8 // loops for now, then in zip(registered(), before)) == loops)

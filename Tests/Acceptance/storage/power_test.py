@@ -132,6 +132,9 @@ def test_no_acknowledged_write_is_lost_and_nothing_looks_damaged(tmp_path, size,
                 writers.wait_for_more(20, seconds=120)
                 if is_at_end := number % 12 == 11:
                     fill_segment(cluster.leader(), room=chance.randrange(2000))
+                # A member ends when its disk fails, unless it is killed first.
+                for member in cluster.members:
+                    member.process.expect(1)
                 disks.cut(chance.randrange(1, 15 * size if is_at_end else 150))
                 if chance.randrange(3) == 0:
                     chance.choice(cluster.members).etcdctl("defrag")

@@ -4,19 +4,19 @@ import functools
 import itertools
 import shutil
 
-from framework.members.servers import eventually, free_ports
+from framework.members.servers import QUICK, eventually, free_ports
 from framework.years.ageing import AgeingCluster
 from framework.years.calls import call
 from framework.years.rounds import assert_level
 
 # Changes wait for heartbeats, and with the check none is allowed for five seconds after a jump of the clocks.
-QUICK = ("--heartbeat-interval=20", "--strict-reconfig-check=false")
+FLAGS = (*QUICK, "--strict-reconfig-check=false")
 # The id of a removed member stays for ever, as in etcd. Several tables have it.
 ID_BYTES = 72
 
 
 def test_elections(tmp_path):
-    with AgeingCluster(tmp_path, *QUICK, size=3) as cluster:
+    with AgeingCluster(tmp_path, *FLAGS, size=3) as cluster:
         places = itertools.cycle((1, 2, 0))
 
         def elect(times):
@@ -42,13 +42,13 @@ def add_and_remove(cluster, url, times):
 
 
 def test_members_that_are_added_and_removed_before_they_start(tmp_path):
-    with AgeingCluster(tmp_path, *QUICK) as cluster:
+    with AgeingCluster(tmp_path, *FLAGS) as cluster:
         change = functools.partial(add_and_remove, cluster, f"http://127.0.0.1:{free_ports(1)[0]}")
         assert_level(cluster, change, kept=ID_BYTES, short=10, full=50)
 
 
 def test_members_that_join_get_a_snapshot_and_leave(tmp_path):
-    with AgeingCluster(tmp_path, *QUICK) as cluster:
+    with AgeingCluster(tmp_path, *FLAGS) as cluster:
         def join_and_leave():
             with cluster.cluster.new_member(f"n{next(numbers)}") as member:
                 added = add_learner(cluster, member.peer_url)

@@ -50,9 +50,22 @@ def snapshots(server):
     return sorted((server.data / "d/member/snap").glob("0*.snap"))
 
 
+def index_of(path):
+    """The first entry of a WAL segment, or the last one of a snapshot."""
+    return int(path.stem.split("-")[1], 16)
+
+
 def wait_for_spare(server):
-    """Waits until the files could rebuild the database. A member looks at them twice a second."""
-    eventually(lambda: time.sleep(0.6) or Metrics(server)["etcd_disk_snapshot_missing"] == 0)
+    """Waits until the files could rebuild the database.
+
+    A member looks at them twice a second, and a busy one less often. So their names have to agree with its metric.
+    """
+    def has_spare():
+        time.sleep(0.6)
+        newest = max(map(index_of, snapshots(server)), default=0)
+        return index_of(segments(server)[0]) <= newest + 1 and Metrics(server)["etcd_disk_snapshot_missing"] == 0
+
+    eventually(has_spare)
 
 
 def last_record_end(path):
@@ -116,12 +129,12 @@ def is_logged(server, snapshot):
 
 
 def wait_until_logged(server):
-    """Until the newest snapshot has been known to the log, and no other has come, for half a second."""
+    """Until the newest snapshot has been known to the log, and no other was begun, for half a second."""
     deadline = time.monotonic() + 30
     newest, since = None, time.monotonic()
     while time.monotonic() - since < 0.5:
         assert time.monotonic() < deadline, "the log names no snapshot"
         now = snapshots(server)[-1]
-        if now != newest or not is_logged(server, now):
+        if now != newest or any(now.parent.glob("tmp-*.snap")) or not is_logged(server, now):
             newest, since = now, time.monotonic()
         time.sleep(0.02)

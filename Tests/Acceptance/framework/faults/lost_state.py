@@ -7,7 +7,6 @@ from framework.faults.damage import flush, put_many
 from framework.faults.healing import database
 from framework.members.servers import eventually
 
-QUICK = ["--heartbeat-interval=20", "--election-timeout=500"]
 HEALED = "the member has healed"
 FORCE = "--force-new-cluster"
 LAZY = "--backend-batch-interval=60s"

@@ -6,9 +6,9 @@ import shutil
 from framework.clients.rpc import Client, message
 from framework.faults.damage import PUT, flush, put_many, segments, snapshots
 from framework.faults.healing import EVERYTHING, database, flip_all
-from framework.members.servers import eventually
+from framework.members.servers import QUICK, eventually
 
-FLAGS = ["--snapshot-count=40", "--max-wals=1", "--heartbeat-interval=20", "--election-timeout=500"]
+FLAGS = ["--snapshot-count=40", "--max-wals=1", *QUICK]
 OLD, PRESENT = b"a value that is overwritten", b"a value that stays"
 # The keys that `outgrow` leaves.
 COUNT = 202

@@ -10,7 +10,6 @@ from framework.members.clusters import Cluster, Member
 from framework.members.servers import eventually
 from framework.migration.moving import insist
 
-QUICK = ["--heartbeat-interval=50", "--election-timeout=500"]
 FOUNDED = "a cluster is founded"
 
 
@@ -41,7 +40,7 @@ class ListedMember(AutomaticMember):
         """It exits if the others answer too late, so it is started again as by a supervisor."""
         def waits():
             if not self.is_running:
-                self.start(wait=False)
+                self.start(wait=False).process.expect(1)
             return "the member was removed, and waits" in self.log_text()
 
         eventually(waits, seconds=60)
@@ -84,6 +83,12 @@ def voters(member):
     """The ids by name, as this member knows them."""
     with urllib.request.urlopen(member.peer_url + "/members", timeout=20) as answer:
         return {each.get("name"): each["id"] for each in json.load(answer) if not each.get("isLearner")}
+
+
+def told_origin(member):
+    request = urllib.request.Request(member.peer_url + "/members", headers={"X-Report": "plain"})
+    with urllib.request.urlopen(request, timeout=20) as response:
+        return int(response.headers.get("X-Cluster-Origin", "0"), 16)
 
 
 def put(member, value):

@@ -13,7 +13,8 @@ import time
 import grpc
 from framework.host.rights import needs_namespaces
 from framework.clients.rpc import Client, message
-from framework.members.servers import OURS, REPOSITORY, Server
+from framework.members.metrics import Metrics
+from framework.members.servers import OURS, REPOSITORY, Server, eventually
 
 # The addresses in a `NamespaceCluster`.
 MEMBERS, HUB = "10.77.0.0/25", "10.77.0.254"
@@ -137,6 +138,17 @@ class Cluster:
     def followers(self):
         leader = self.leader()
         return [each for each in self.running if each is not leader]
+
+    def wait_until_settled(self):
+        """Returns when --strict-reconfig-check relies on all members, as it does after 5 s of a connection.
+
+        No member shows that, so the time is counted from when all show their connections. A longer one does no harm.
+        """
+        def is_connected(member):
+            return Metrics(member).total("etcd_network_active_peers") == len(self.running) - 1
+
+        eventually(lambda: all(map(is_connected, self.running)))
+        time.sleep(5)
 
     def add(self, name, learner=False, through=None):
         """Adds a member by etcdctl, and returns it, not started."""
