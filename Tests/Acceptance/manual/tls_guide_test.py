@@ -66,12 +66,10 @@ def test_the_page_makes_the_certificates_of_a_cluster_that_serves(tmp_path):
 @pytest.mark.slow
 def test_a_running_cluster_gets_tls_and_takes_writes_after_every_step():
     copy = on("on every machine", "install -D -o etcd -t /etc/etcd/pki $(hostname)/{ca.crt,member.crt,member.key}\n")
-    # The stand-in for systemctl asks the member with curl.
-    trust = "export CURL_HOME=$PWD\nprintf '%s\\n' cacert=ca.crt cert=client.crt key=client.key >.curlrc\n"
     # On one loopback device a call comes from the address that it goes to, which the caller's certificate lacks.
     route = "for n in 11 12 13; do ip route replace local 10.0.0.$n dev lo src 127.0.0.1 table local; done\n"
     both, check, peers, only = section("tls", "Turn it on in a running cluster")
-    walk("", certificate_commands(), copy, trust, both, "etcdctl put first value\n",
+    walk("", certificate_commands(), copy, both, "etcdctl put first value\n",
          f"if {check}then exit 1; fi\n", route, check, peers, """
         etcdctl put second value
         export ETCDCTL_CACERT=ca.crt ETCDCTL_CERT=client.crt ETCDCTL_KEY=client.key

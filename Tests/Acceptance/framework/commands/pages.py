@@ -6,14 +6,15 @@ import re
 import subprocess
 import tempfile
 
-from framework.members.servers import OURS, REPOSITORY
+from framework.members.companions import assert_no_crash
+from framework.members.servers import OURS, REPOSITORY, TEST_PROGRAMS
 
 PAGES = REPOSITORY / "docs/operating"
 # A network, mounts and processes that nobody else sees, and that end with the script. Arguments: folder, our etcd,
-# settings. Every machine is an address of the loopback device, and has a name and an /etc/etcd.
+# settings, systemctl.py. Every machine is an address of the loopback device, and has a name and an /etc/etcd.
 MACHINES = r"""
 set -euo pipefail
-folder=$1 ours=$2 settings=$3
+folder=$1 ours=$2 settings=$3 systemctl=$4
 ip link set lo up
 for number in 11 12 13 14 15; do ip address add "10.0.0.$number/32" dev lo; done
 mkdir "$folder"/{var,upper,work,bin}
@@ -33,34 +34,17 @@ done
 cp "$ours" "$folder/ours"
 export FOLDER=$folder OURS=$(dirname "$ours") PATH=$folder/bin:$(dirname "$ours"):$PATH
 
-cat >"$folder/bin/systemctl" <<'END'
-#!/bin/bash
-# As the unit does: the settings of this machine, the user etcd, ready when it serves.
-set -euo pipefail
-case $1 in
-  stop)
-    [ -e /etc/etcd/pid ] || exit 0
-    kill "$(cat /etc/etcd/pid)" || true
-    tail --pid="$(cat /etc/etcd/pid)" --follow /dev/null
-    rm /etc/etcd/pid ;;
-  start | enable)
-    if [ -e /etc/etcd/pid ] && kill -0 "$(cat /etc/etcd/pid)"; then exit 0; fi
-    set -a
-    . /etc/etcd/etcd.conf
-    program=$FOLDER/ours
-    export ETCD_LOG_LEVEL=warn
-    setpriv --reuid=etcd --regid=etcd --clear-groups "$program" </dev/null &>>"$FOLDER/$ETCD_NAME.log" &
-    echo $! >/etc/etcd/pid
-    [ "$2" != --no-block ] || exit 0
-    until curl --silent --fail --output /dev/null "$ETCD_ADVERTISE_CLIENT_URLS/health"; do
-      kill -0 $! || { tail -5 "$FOLDER/$ETCD_NAME.log"; exit 1; }
-      sleep 0.1
-    done ;;
-  restart) "$0" stop etcd; "$0" start etcd ;;
-esac
+install "$systemctl" "$folder/bin/systemctl"
+export RUNTIME_DIRECTORY=/etc/etcd LOGS_DIRECTORY=$folder
+mkdir -p /etc/systemd/system
+cat >/etc/systemd/system/etcd.service <<END
+[Service]
+Environment=ETCD_LOG_LEVEL=warn
+EnvironmentFile=/etc/etcd/etcd.conf
+ExecStart=$folder/ours
 END
-# migrate_page_test.py installs the real package.
-echo '#!/bin/sh' >"$folder/bin/apt-get"
+# migrate_page_test.py installs the real package, and enables its unit.
+echo '#!/bin/sh' | tee "$folder/bin/apt-get" >"$folder/bin/systemctl.real"
 cat >"$folder/bin/etcdctl" <<'END'
 #!/bin/bash
 # The client of the installed package. It asks again while the cluster wants its members to be connected for 5 s
@@ -93,8 +77,8 @@ on() {
 """
 HELPERS = r"""
 crash() {
-  pid=$(cat "$1/pid")
-  rm "$1/pid"
+  pid=$(cat "$1/etcd.pid")
+  rm "$1/etcd.pid"
   kill -9 "$pid"
   while kill -0 "$pid" 2>/dev/null; do sleep 0.05; done
 }
@@ -134,9 +118,10 @@ def run_on_machines(parts):
         program.write_text("".join(parts))
         done = subprocess.run(
             ["unshare", "--net", "--mount", "--propagation=private", "--pid", "--fork", "--kill-child", "--mount-proc",
-             "bash", program, folder, OURS, REPOSITORY / "conf/three-nodes"],
+             "bash", program, folder, OURS, REPOSITORY / "conf/three-nodes", TEST_PROGRAMS / "systemctl.py"],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=200,
             cwd=folder, check=False)
+        assert_no_crash(list(pathlib.Path(folder).glob("*.log")))
     assert done.returncode == 0 and done.stdout.endswith("== the end\n"), done.stdout[-4000:]
 
 

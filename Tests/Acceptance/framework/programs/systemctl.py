@@ -1,9 +1,11 @@
 #!/usr/bin/python3
-"""Stands in for systemctl on a machine that is only a root folder: it runs etcd.service as the installed unit says.
+"""Stands in for systemctl on a machine that is only a folder: it runs etcd.service as the installed unit says.
 
-What needs no running systemd, such as `enable`, is passed to the real program, /usr/bin/systemctl.real.
+What needs no running systemd, such as `enable`, is passed to the real program, systemctl.real.
+Machines that share /run name other folders in RUNTIME_DIRECTORY and LOGS_DIRECTORY.
 """
 
+import contextlib
 import glob
 import os
 import pathlib
@@ -14,8 +16,9 @@ import socket
 import subprocess
 import sys
 
-PID = pathlib.Path("/run/etcd.pid")
-LOG = pathlib.Path("/run/etcd.log")
+PID = pathlib.Path(os.environ.get("RUNTIME_DIRECTORY", "/run"), "etcd.pid")
+LOG = pathlib.Path(os.environ.get("LOGS_DIRECTORY", "/run"), f"{socket.gethostname()}.log")
+UNITS = ["/etc/systemd/system/etcd.service", "/lib/systemd/system/etcd.service"]
 
 
 def assignments(path):
@@ -23,8 +26,12 @@ def assignments(path):
     return re.findall(r"^(\w+)=(.*)$", text.replace("%p", "etcd"), re.MULTILINE)
 
 
+def is_active():
+    return PID.exists() and os.path.exists(f"/proc/{PID.read_text()}")
+
+
 def start():
-    files = ["/lib/systemd/system/etcd.service", *glob.glob("/etc/systemd/system/etcd.service.d/*.conf")]
+    files = [next(filter(os.path.exists, UNITS)), *glob.glob("/etc/systemd/system/etcd.service.d/*.conf")]
     unit = [each for file in files for each in assignments(file)]
 
     def values(name):
@@ -51,6 +58,8 @@ def start():
         cwd=(values("WorkingDirectory") or ["/"])[-1], stdin=subprocess.DEVNULL, stdout=LOG.open("a"),
         stderr=subprocess.STDOUT, start_new_session=True)
     PID.write_text(str(process.pid))
+    if "--no-block" in sys.argv:
+        return
     while process.poll() is None:
         try:
             if notify.recv(4096).startswith(b"READY=1"):
@@ -62,7 +71,9 @@ def start():
 
 
 def stop():
-    os.kill(int(PID.read_text()), signal.SIGTERM)
+    # A member that was removed may have ended just now.
+    with contextlib.suppress(ProcessLookupError):
+        os.kill(int(PID.read_text()), signal.SIGTERM)
     subprocess.run(["tail", f"--pid={PID.read_text()}", "--sleep-interval=0.05", "--follow", "/dev/null"], check=True)
     PID.unlink()
 
@@ -75,8 +86,8 @@ if words & {"enable", "disable", "is-enabled", "preset"}:
 if "MainPID" in words:
     print(PID.read_text())
 if "is-active" in words:
-    sys.exit(0 if PID.exists() else 3)
-if PID.exists() and (words & {"stop", "restart"} or {"disable", "--now"} <= words):
+    sys.exit(0 if is_active() else 3)
+if is_active() and (words & {"stop", "restart"} or {"disable", "--now"} <= words):
     stop()
-if not PID.exists() and (words & {"start", "restart"} or {"enable", "--now"} <= words):
+if not is_active() and (words & {"start", "restart"} or {"enable", "--now"} <= words):
     start()
