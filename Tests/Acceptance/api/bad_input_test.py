@@ -10,7 +10,7 @@ import pytest
 
 from framework.faults.damage import PUT, count_keys, flip, last_record_end, put_many, refused, segments
 from framework.clients.rpc import Client, message, outcome
-from framework.members.servers import OURS, Server
+from framework.members.servers import OURS, Server, eventually
 
 
 def test_a_torn_tail_of_the_log_is_cut_and_everything_before_it_is_there():
@@ -48,10 +48,7 @@ def test_a_lost_or_damaged_database_is_rebuilt_from_snapshot_and_log(damage):
     with Server(OURS, "--snapshot-count=100") as server:
         server.start()
         put_many(server, 450)
-        deadline = time.monotonic() + 30
-        while not list((server.data / "d/member/snap").glob("0*.snap")):
-            assert time.monotonic() < deadline, "no snapshot was written"
-            time.sleep(0.05)
+        eventually(lambda: list((server.data / "d/member/snap").glob("0*.snap")))
         server.kill()
         database = server.data / "d/member/snap/db"
         if damage == "delete":
@@ -160,7 +157,8 @@ def test_a_full_disk_stops_the_member_and_loses_nothing(tmp_path):
         with Server(OURS, data=mount / "m") as server:
             (mount / "m").mkdir()
             server.log_path = tmp_path / "log"
-            server.start()
+            # It may refuse the write, or end.
+            server.start().process.expect(1)
             client = Client(server.endpoint)
             acknowledged, value = 0, os.urandom(1_000_000)
             while acknowledged < 400:
@@ -216,7 +214,6 @@ def test_unknown_methods_and_services(client):
 
 
 def test_a_deadline_is_kept_and_a_cancelled_watch_is_forgotten(server, client):
-    before = server.get("/metrics")[1]
     stream = client.stream(
         "etcdserverpb.Watch", "Watch",
         iter([message("WatchRequest")(create_request=message("WatchCreateRequest")(key=b"w"))]),
@@ -225,10 +222,7 @@ def test_a_deadline_is_kept_and_a_cancelled_watch_is_forgotten(server, client):
         for _ in stream:
             pass
     assert error.value.code() == grpc.StatusCode.DEADLINE_EXCEEDED
-    deadline = time.monotonic() + 5
-    while "etcd_debugging_mvcc_watcher_total 0" not in server.get("/metrics")[1]:
-        assert time.monotonic() < deadline, before
-        time.sleep(0.02)
+    eventually(lambda: "etcd_debugging_mvcc_watcher_total 0" in server.get("/metrics")[1])
 
 
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes.fromhex("000000040000000000")

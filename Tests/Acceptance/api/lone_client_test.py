@@ -1,6 +1,5 @@
 """A client that is alone: its writes need few threads (`GuestTurns`), and are as safe as any other."""
 
-import os
 import signal
 import threading
 
@@ -70,13 +69,13 @@ def test_kill_9_loses_nothing_acknowledged_to_a_lone_client(server):
     for round in range(3):
         client, acknowledged = Client(server.endpoint), 1
         put(client, b"k%d" % round, b"1")
-        threading.Timer(0.3, os.kill, (server.process.pid, signal.SIGKILL)).start()
+        threading.Timer(0.3, server.process.kill).start()
         with pytest.raises(grpc.RpcError):
             while True:
                 put(client, b"k%d" % round, b"%d" % (acknowledged + 1))
                 acknowledged += 1
         client.close()
-        server.process.wait()
+        assert server.process.wait() == -signal.SIGKILL
         server.start()
         client = Client(server.endpoint)
         # The write that was under way may be there or not.

@@ -10,6 +10,7 @@ import pytest
 
 from framework.clients.rpc import Client, message
 from framework.commands.tools import BOLT_SNAPSHOT, PROGRAMS
+from framework.members.companions import companion
 from framework.members.servers import ETCDCTL, ETCDUTL, OURS, REAL, Server, eventually, free_ports
 
 
@@ -97,20 +98,20 @@ def started(binary, words, folder):
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
         systemd.bind(f"\0{address}")
         systemd.setblocking(False)
-        process = subprocess.Popen(
-            [binary, *words, f"--listen-addr={address}"], cwd=folder, env={"NOTIFY_SOCKET": f"@{address}"},
-            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
         def is_ready():
             with contextlib.suppress(BlockingIOError):
                 return systemd.recv(100).startswith(b"READY=1")
 
-        try:
+        command = [binary, *words, f"--listen-addr={address}"]
+        with companion(command, words[0], cwd=folder, env={"NOTIFY_SOCKET": f"@{address}"}) as process:
             eventually(lambda: is_ready() or process.poll() is not None)
-            yield address if process.poll() is None else None
-        finally:
-            process.kill()
-            process.wait()
+            if process.poll() is None:
+                yield address
+            else:
+                # It has refused the line. A crash fails the test all the same.
+                process.wait()
+                yield None
 
 
 def read(address):

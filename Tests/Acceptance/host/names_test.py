@@ -14,10 +14,8 @@ import pytest
 from framework.commands.tools import PROGRAMS
 from framework.host.name_service import REFUSED, SERVFAIL, SILENCE, NameService
 from framework.members.clusters import in_own_network, ip
-from framework.members.servers import ETCDCTL, ETCDCTL_3_4, OURS, REAL, Server, eventually, free_ports
+from framework.members.servers import ETCDCTL, ETCDCTL_3_4, OURS, QUICK, REAL, Server, eventually, free_ports
 from framework.security.certificates import SecureServer, make
-
-QUICK = ["--heartbeat-interval=20", "--election-timeout=200"]
 
 
 class Named(Server):
@@ -205,7 +203,8 @@ def test_a_joiner_compares_what_the_urls_lead_to(tmp_path, stack):
                 names.service("_etcd-server._tcp.etcd.test", *targets)
                 url = f"--peer-urls=http://{added}:{joiner.peer_port}"
                 member = json.loads(first.etcdctl("member", "add", "m2", "--learner", url, "-w", "json")[1])["member"]
-                joiner.start(wait=False)
+                # It ends if it is refused, and otherwise when it hears of its removal.
+                joiner.start(wait=False).process.expect(*([0, 1] if joins else [1]))
                 if own == "late.test":
                     joiner.logged("failed to resolve URL Host")
                     names.host("late.test", "127.0.0.1")

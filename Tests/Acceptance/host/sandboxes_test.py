@@ -39,6 +39,7 @@ def test_memory_is_returned_after_a_burst_in_a_sandbox(refused):
 def test_a_fatal_signal_ends_process_1(number):
     with Server(OURS) as server:
         server.start(prefix=["unshare", "--user", "--map-root-user", "--pid", "--kill-child"])
+        server.process.expect(128 + number)
         parent = server.process.pid
         os.kill(int(pathlib.Path(f"/proc/{parent}/task/{parent}/children").read_text()), number)
         assert server.process.wait(10) == 128 + number

@@ -15,7 +15,7 @@ class Configured(Server):
     """A member with further settings, which it gets in a file or as flags."""
 
     def __init__(self, binary, settings, form):
-        super().__init__(binary, "--heartbeat-interval", "10", "--election-timeout", "100")
+        super().__init__(binary)
         self.settings, self.form = settings, form
 
     def command(self):
@@ -32,7 +32,10 @@ def starts(binary, settings, form="file"):
     with Configured(binary, settings, form) as server:
         server.start(wait=False, prefix=["env", "--chdir", server.data])
         eventually(lambda: server.process.poll() is not None or "ready to serve" in server.log_text())
-        return server.process.poll() is None
+        if server.process.poll() is None:
+            return True
+        assert server.process.wait() in (1, 2), server.log_text()
+        return False
 
 
 @pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])

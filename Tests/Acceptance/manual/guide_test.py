@@ -8,10 +8,10 @@ import signal
 import socket
 import subprocess
 import tempfile
-import time
 
 import pytest
 
+from framework.members.endings import WatchedProcess
 from framework.members.servers import OURS, REPOSITORY, Server, free_ports
 
 
@@ -45,9 +45,10 @@ def run_until_ready(command, environment, client_port, folder):
     notify.settimeout(60)
     log = open(folder / "log", "w+")
     base = {"PATH": os.environ["PATH"], "NOTIFY_SOCKET": path, "HOME": "/root"}
-    process = subprocess.Popen(command, env={**base, **environment}, shell=isinstance(command, str),
-                               executable="/bin/bash" if isinstance(command, str) else None,
-                               stdout=log, stderr=log, cwd=folder, start_new_session=True)
+    process = WatchedProcess(
+        command, "the member", folder / "log", env={**base, **environment}, shell=isinstance(command, str),
+        executable="/bin/bash" if isinstance(command, str) else None,
+        stdout=log, stderr=log, cwd=folder, start_new_session=True)
     try:
         while (said := notify.recv(4096).split(b"\n")[0]) != b"READY=1":
             assert said.startswith(b"EXTEND_TIMEOUT_USEC="), said
@@ -62,8 +63,8 @@ def run_until_ready(command, environment, client_port, folder):
         if process.poll() is None:
             os.killpg(process.pid, signal.SIGKILL)
             process.wait()
-        log.seek(0)
-        text = log.read()
+        text = process.own_log()
+        log.close()
         notify.close()
         os.unlink(path)
     return text

@@ -8,6 +8,7 @@ import subprocess
 import urllib.request
 
 from framework.commands.tools import PROGRAMS
+from framework.members.companions import assert_no_crash
 from framework.members.servers import REPOSITORY, eventually, free_ports
 
 # A reader gets to these only after a while, and may type them again.
@@ -39,6 +40,9 @@ def test_the_tour_prints_what_the_page_shows(tmp_path):
     try:
         for command, expected in steps(page):
             if command.startswith("kill $(jobs"):
+                logs = list(tmp_path.glob("*/etcd?.log"))
+                assert len(logs) == 3
+                assert_no_crash(logs)
                 with urllib.request.urlopen(typed("cat ui.txt").strip()) as console:
                     assert b"<html" in console.read()
             if command.startswith(REPEATABLE):

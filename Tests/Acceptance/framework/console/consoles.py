@@ -14,6 +14,7 @@ from playwright.sync_api import expect
 
 from framework.commands.tools import PROGRAMS
 from framework.console.browsing import Gateway, chromium
+from framework.members.companions import companion
 from framework.members.servers import OURS, Server
 
 expect.set_options(timeout=30_000)
@@ -149,10 +150,8 @@ def run(command):
 @contextlib.contextmanager
 def local_console(server, *flags):
     """Runs `etcdctl ui`, and yields a `Gateway` that goes through it."""
-    with subprocess.Popen(etcdctl(server, "ui", *flags), stdout=subprocess.PIPE, text=True) as process:
-        try:
-            url = process.stdout.readline()
-            assert url.startswith("http://127.0.0.1:")
-            yield Gateway(types.SimpleNamespace(endpoint=url.removeprefix("http://").removesuffix("/ui/\n")))
-        finally:
-            process.kill()
+    command = etcdctl(server, "ui", *flags)
+    with companion(command, "etcdctl ui", stdout=subprocess.PIPE, text=True) as process, process.stdout:
+        url = process.stdout.readline()
+        assert url.startswith("http://127.0.0.1:")
+        yield Gateway(types.SimpleNamespace(endpoint=url.removeprefix("http://").removesuffix("/ui/\n")))

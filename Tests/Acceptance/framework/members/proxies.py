@@ -1,18 +1,46 @@
 """Runs `etcd gateway` and `etcd grpc-proxy`, and watches through them."""
 
-import collections
+import contextlib
 import os
 import re
 import subprocess
 import threading
-import time
 
 from framework.clients.rpc import Client, message
-from framework.members.servers import ETCDCTL, OURS, free_ports
+from framework.members.companions import companion
+from framework.members.servers import ETCDCTL, OURS, REAL, eventually, free_ports
 
 
-class Proxy:
-    """One in front of `endpoints`; `with` waits until it serves."""
+class Front:
+    """A program in front of members. `with` starts its `command`, and waits until it `serves`."""
+
+    def __enter__(self):
+        def is_up():
+            assert self.process.poll() is None, "".join(self.log)
+            return self.serves()
+
+        with contextlib.ExitStack() as stack:
+            self.process = stack.enter_context(companion(self.command, self.command[1], env=self.environment))
+            if self.command[0] == REAL:
+                # etcd's proxy may give up or panic when its members fail, which is no fault of ours.
+                self.process.expect(1, 2)
+            eventually(is_up)
+            self.running = stack.pop_all()
+        return self
+
+    def __exit__(self, *_):
+        self.running.close()
+
+    @property
+    def log(self):
+        """Its last lines."""
+        is_running = self.process.poll() is None
+        text = self.process.log_path.read_text(errors="replace") if is_running else self.process.own_log()
+        return text.splitlines(keepends=True)[-200:]
+
+
+class Proxy(Front):
+    """One in front of `endpoints`."""
 
     def __init__(self, endpoints, *more, binary=OURS, port=None, credentials=(), environment=None):
         self.environment = {**os.environ, **(environment or {})}
@@ -23,20 +51,8 @@ class Proxy:
             binary, "grpc-proxy", "start", f"--endpoints={endpoints}", f"--listen-addr={self.address}",
             f"--advertise-client-url={self.address}", *more]
 
-    def __enter__(self):
-        self.process = subprocess.Popen(
-            self.command, stderr=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True, env=self.environment)
-        self.log = collections.deque(maxlen=200)
-        threading.Thread(target=lambda: self.log.extend(self.process.stderr), daemon=True).start()
-        deadline = time.monotonic() + 20
-        while self.page("/health")[0] != 200:
-            assert self.process.poll() is None and time.monotonic() < deadline, "".join(self.log)
-            time.sleep(0.05)
-        return self
-
-    def __exit__(self, *_):
-        self.process.kill()
-        self.process.wait()
+    def serves(self):
+        return self.page("/health")[0] == 200
 
     def page(self, path):
         """Status and body."""
@@ -99,20 +115,14 @@ def watchers(server):
     return int(re.search(r"^etcd_debugging_mvcc_watcher_total (\d+)", server.get("/metrics")[1], re.MULTILINE).group(1))
 
 
-class Gateway:
+class Gateway(Front):
     def __init__(self, *flags, environment=None):
         self.address = f"127.0.0.1:{free_ports(1)[0]}"
-        self.process = subprocess.Popen(
-            [OURS, "gateway", "start", f"--listen-addr={self.address}", *flags], stderr=subprocess.PIPE, text=True,
-            env={**os.environ, **(environment or {})})
+        self.environment = {**os.environ, **(environment or {})}
+        self.command = [OURS, "gateway", "start", f"--listen-addr={self.address}", *flags]
 
-    def __enter__(self):
-        assert "ready to proxy client requests" in self.process.stderr.readline()
-        return self
-
-    def __exit__(self, *_):
-        self.process.kill()
-        self.process.communicate()
+    def serves(self):
+        return any("ready to proxy client requests" in line for line in self.log)
 
     def etcdctl(self, *words, stdin=""):
         done = subprocess.run(
