@@ -17,7 +17,7 @@ import websocket
 
 from framework.security.certificates import LOCAL, SecureServer, make
 from framework.clients.gateway_requests import REQUESTS, Ask
-from framework.members.servers import ETCDCTL, OURS, Server
+from framework.members.servers import ETCDCTL, OURS, Server, eventually
 
 GOLDEN = pathlib.Path(__file__).parents[1] / "Golden/gateway.txt"
 ORACLE = os.environ.get("GATEWAY_ORACLE")
@@ -258,8 +258,7 @@ def test_who_no_longer_waits_for_a_lock_does_not_get_it(server):
     gone = connection(server)
     gone.request("POST", "/v3/lock/lock", json.dumps({"name": name, "lease": leases[1]}))
     waiting = {"key": text(b"lock/"), "range_end": text(b"lock0"), "count_only": True}
-    while post(server, "/v3/kv/range", waiting)[1]["count"] != "2":
-        time.sleep(0.01)
+    eventually(lambda: post(server, "/v3/kv/range", waiting)[1]["count"] == "2")
     gone.close()
     post(server, "/v3/lock/unlock", {"key": held})
     assert post(server, "/v3/lock/lock", {"name": name, "lease": leases[2]})[0] == 200

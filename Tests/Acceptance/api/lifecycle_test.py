@@ -7,7 +7,7 @@ import time
 
 from framework.clients.rpc import Client, message, outcome
 from framework.faults.damage import wait_for_spare
-from framework.members.servers import OURS, REAL, Server
+from framework.members.servers import OURS, REAL, Server, eventually
 
 import pytest
 
@@ -22,17 +22,18 @@ def remaining(server, lease):
 def test_leases_keep_their_keys_and_their_time_over_a_restart():
     with Server(OURS) as server:
         server.start()
+        began = time.monotonic()
         lease = server.etcdctl("lease", "grant", "500")[1].split()[1]
-        short = server.etcdctl("lease", "grant", "3")[1].split()[1]
         server.etcdctl("put", "long", "1", f"--lease={lease}")
-        server.etcdctl("put", "short", "1", f"--lease={short}")
+        client = Client(server.endpoint)
+        short = client.lease("LeaseGrant", message("LeaseGrantRequest")(TTL=3)).ID
+        client.kv("Put", PUT(key=b"short", value=b"1", lease=short))
+        client.close()
         server.kill()
         server.start()
         seconds, text = remaining(server, lease)
-        assert 490 <= seconds <= 501 and "attached keys([long])" in text
-        deadline = time.monotonic() + 15
-        while server.etcdctl("get", "short")[1]:
-            assert time.monotonic() < deadline, "the key outlived its lease"
+        assert 499 - (time.monotonic() - began) <= seconds <= 501 and "attached keys([long])" in text
+        eventually(lambda: server.etcdctl("get", "short")[:2] == (0, ""))
         assert server.etcdctl("get", "long")[1] == "long\n1\n"
 
 
@@ -41,11 +42,13 @@ def test_a_checkpoint_keeps_the_remaining_time_over_a_restart():
     with Server(OURS, *flags) as server:
         server.start()
         client = Client(server.endpoint)
+        began = time.monotonic()
         client.lease("LeaseGrant", message("LeaseGrantRequest")(ID=77, TTL=4000))
         client.close()
         server.stop()
         server.start()
-        assert 3990 <= remaining(server, "4d")[0] <= 4001
+        seconds, _ = remaining(server, "4d")
+        assert 3999 - (time.monotonic() - began) <= seconds <= 4001
 
 
 def test_snapshots_and_segments_beyond_the_limits_go_and_the_rest_recovers():
@@ -109,11 +112,7 @@ def test_old_revisions_are_compacted_by_themselves(binary):
         server.start()
         for number in range(5):
             server.etcdctl("put", "a", str(number))
-        deadline = time.monotonic() + 20
-        while server.etcdctl("get", "a", "--rev=2")[0] == 0:
-            assert time.monotonic() < deadline, "revision 2 was never compacted"
-            time.sleep(0.2)
-        assert "has been compacted" in server.etcdctl("get", "a", "--rev=2")[2]
+        eventually(lambda: "has been compacted" in server.etcdctl("get", "a", "--rev=2")[2])
         assert server.etcdctl("get", "a")[1] == "a\n4\n"
 
 

@@ -3,7 +3,6 @@
 import os
 import subprocess
 import sys
-import time
 
 import pytest
 
@@ -12,7 +11,7 @@ from framework.faults.damage import PUT
 from framework.clients.frames import Connection, call
 from framework.host.rights import needs_namespaces
 from framework.clients.rpc import Client, message
-from framework.members.servers import OURS, REAL, Server
+from framework.members.servers import OURS, REAL, Server, eventually
 from framework.commands.tools import PROGRAMS, etcdctl, run
 
 MEBIBYTE = 1 << 20
@@ -118,11 +117,12 @@ def test_the_reader_slot_of_a_process_that_died_is_freed(server):
     died = subprocess.run([sys.executable, "-c", DYING_READER, database], capture_output=True, text=True)
     assert died.returncode == -9, died.stderr
     client = Client(server.endpoint)
-    deadline = time.monotonic() + 30
-    while f"process {died.stdout.strip()} " in oldest_reader(server) + " ":
-        assert time.monotonic() < deadline
+
+    def is_freed_after_write():
         client.kv("Put", PUT(key=b"k", value=b"v"))
-        time.sleep(0.1)
+        return f"process {died.stdout.strip()} " not in oldest_reader(server) + " "
+
+    eventually(is_freed_after_write)
     client.close()
 
 

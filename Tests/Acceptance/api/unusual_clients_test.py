@@ -12,7 +12,7 @@ from framework.faults.damage import PUT
 from framework.clients.frames import (DATA, END_HEADERS, END_STREAM, HEADERS, PING, RST_STREAM, Connection, call, frame,
                     request_headers)
 from framework.clients.rpc import Client, message
-from framework.members.servers import OURS, Server
+from framework.members.servers import OURS, Server, eventually
 
 RANGE_PATH = b"/etcdserverpb.KV/Range"
 
@@ -106,8 +106,7 @@ def test_a_call_without_a_leader_is_answered_and_not_reset():
     with Cluster(size=2) as cluster:
         cluster.leader().kill()
         left = cluster.running[0]
-        while left.status().leader:
-            time.sleep(0.05)
+        eventually(lambda: not left.status().leader)
         answer, later = answered_first(left, RANGE_PATH, (b"hasleader", b"true"))
         assert b"no leader" in answer and (RST_STREAM, 1) not in later
 

@@ -13,7 +13,7 @@ import time
 
 import pytest
 
-from framework.members.servers import OURS, REAL, Server, minor_of
+from framework.members.servers import OURS, REAL, Server, eventually, minor_of
 from framework.commands.tools import PROGRAMS, run
 
 TOTALS = {
@@ -168,8 +168,7 @@ def test_ctrl_c_ends_a_run_with_its_report(server):
         [str(PROGRAMS / "benchmark"), "put", "--duration", "60s", "--endpoints", server.endpoint, "--quiet"],
         stdout=subprocess.PIPE, text=True)
     before = revision(server)
-    while revision(server) == before:
-        time.sleep(0.05)
+    eventually(lambda: revision(server) > before)
     process.send_signal(signal.SIGINT)
     output, _ = process.communicate(timeout=20)
     assert process.returncode == 0
@@ -264,8 +263,7 @@ def test_what_a_stalled_server_kept_from_being_asked_counts():
             [str(PROGRAMS / "benchmark"), "put", "--rate", "200", "--clients", "4", "--duration", "2s",
              "--endpoints", server.endpoint, "--quiet", "--json", "-"], stdout=subprocess.PIPE, text=True)
         before = revision(server)
-        while revision(server) < before + 50:
-            time.sleep(0.01)
+        eventually(lambda: revision(server) >= before + 50)
         server.process.send_signal(signal.SIGSTOP)
         time.sleep(2)
         server.process.send_signal(signal.SIGCONT)
@@ -307,8 +305,7 @@ def test_a_password_is_asked_for_on_the_terminal_without_an_echo(guarded):
     shown = b""
     while b"Password: " not in shown:
         shown += os.read(ours, 100)
-    while termios.tcgetattr(theirs)[3] & termios.ECHO:
-        time.sleep(0.01)
+    eventually(lambda: not termios.tcgetattr(theirs)[3] & termios.ECHO)
     os.write(ours, b"secret\n")
     output, _ = process.communicate(timeout=20)
     assert process.returncode == 0 and "Requests/sec:" in output

@@ -1,7 +1,6 @@
 """benchmark over TLS against a real etcd that wants client certificates, and what it says where one side is wrong."""
 
 import subprocess
-import time
 
 import pytest
 
@@ -34,10 +33,7 @@ class SecureServer(Server):
         return [str(word).replace(plain, f"https://{self.endpoint}") for word in super().command()]
 
     def wait_until_healthy(self, seconds=60):
-        deadline = time.monotonic() + seconds
-        while "ready to serve client requests" not in self.log_text():
-            assert time.monotonic() < deadline, self.log_text()
-            time.sleep(0.05)
+        self.logged("ready to serve client requests", seconds)
 
 
 @pytest.fixture(scope="module")

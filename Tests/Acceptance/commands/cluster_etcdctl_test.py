@@ -12,7 +12,8 @@ from framework.members.clusters import Cluster
 from framework.faults.damage import forge_log
 from framework.clients.load import Writers
 from framework.commands.outputs import plain
-from framework.members.servers import ETCDCTL, OURS, REAL
+from framework.clients.rpc import message
+from framework.members.servers import ETCDCTL, OURS, REAL, eventually
 
 
 @pytest.fixture(scope="module")
@@ -129,13 +130,13 @@ def test_a_lease_is_granted_renewed_and_asked_for_through_any_member(pair):
 
 def test_a_lease_expires_on_all_members():
     with Cluster() as cluster:
-        lease = cluster.members[0].etcdctl("lease", "grant", "2")[1].split()[1]
         follower = cluster.followers()[0]
-        assert follower.etcdctl("put", "mortal", "1", f"--lease={lease}")[0] == 0
-        deadline = time.monotonic() + 15
-        while follower.etcdctl("get", "mortal")[1] and time.monotonic() < deadline:
-            time.sleep(0.1)
-        assert all(each.etcdctl("get", "mortal")[1] == "" for each in cluster.members)
+        # Two starts of etcdctl could take longer than the lease lives.
+        client = follower.client()
+        lease = client.lease("LeaseGrant", message("LeaseGrantRequest")(TTL=2)).ID
+        client.kv("Put", message("PutRequest")(key=b"mortal", value=b"1", lease=lease))
+        eventually(lambda: follower.etcdctl("get", "mortal")[:2] == (0, ""))
+        assert all(each.etcdctl("get", "mortal")[:2] == (0, "") for each in cluster.members)
 
 
 def test_a_lock_is_handed_from_one_member_to_the_next(pair):
@@ -177,13 +178,7 @@ def test_a_watch_on_one_member_sees_what_is_written_through_another(pair):
 
 def test_members_agree_on_a_cluster_version():
     with Cluster() as cluster:
-        deadline = time.monotonic() + 20
-        while time.monotonic() < deadline:
-            versions = {json.loads(each.get("/version")[1])["etcdcluster"] for each in cluster.members}
-            if versions == {"3.7.0"}:
-                return
-            time.sleep(0.1)
-        raise AssertionError(f"cluster versions: {versions}")
+        eventually(lambda: {each.versions()["etcdcluster"] for each in cluster.members} == {"3.7.0"})
 
 
 def test_a_rolling_restart_fails_no_write_for_good():
@@ -216,11 +211,7 @@ def damage_a_follower(cluster):
 
 
 def await_corrupt_alarm(cluster):
-    deadline = time.monotonic() + 30
-    while "CORRUPT" not in (listed := cluster.etcdctl("alarm", "list")[1]):
-        assert time.monotonic() < deadline, "no alarm"
-        time.sleep(0.2)
-    return listed
+    return eventually(lambda: "CORRUPT" in (listed := cluster.etcdctl("alarm", "list")[1]) and listed)
 
 
 @pytest.mark.slow

@@ -5,12 +5,11 @@ Ids, times and sizes are replaced by what they are; everything else must agree t
 
 import re
 import signal
-import time
 
 import pytest
 
 from framework.commands.outputs import background, plain, same
-from framework.members.servers import OURS, REAL, Server
+from framework.members.servers import OURS, REAL, Server, eventually
 
 
 @pytest.fixture(scope="module")
@@ -123,9 +122,7 @@ def test_an_expired_lease_takes_its_keys(pair):
     for server in pair:
         lease = lease_of(server, "2")
         server.etcdctl("put", "short", "1", f"--lease={lease}")
-        deadline = time.monotonic() + 10
-        while server.etcdctl("get", "short")[1] != "":
-            assert time.monotonic() < deadline, f"{server.binary}: the key outlived its lease"
+        eventually(lambda: server.etcdctl("get", "short")[:2] == (0, ""))
         assert server.etcdctl("lease", "timetolive", lease)[1] == f"lease {lease} already expired\n"
 
 
@@ -197,8 +194,7 @@ def test_a_mirror_copies_everything(pair):
         mirror = background(
             source, "make-mirror", target.endpoint, "--prefix=mirrored", f"--dest-prefix={prefix}",
             "--no-dest-prefix=false")
-        deadline = time.monotonic() + 15
-        while target.etcdctl("get", f"{prefix}", "--prefix", "--print-value-only")[1] != "1\n":
-            assert time.monotonic() < deadline and mirror.poll() is None
+        eventually(lambda: target.etcdctl("get", prefix, "--prefix", "--print-value-only")[1] == "1\n")
+        assert mirror.poll() is None
         mirror.terminate()
         mirror.wait(timeout=10)

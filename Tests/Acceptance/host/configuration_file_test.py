@@ -39,7 +39,7 @@ def test_a_setting_counts_however_it_is_written(text, encoding):
 def outcome(binary, text):
     """The quota and the data directory with which a member starts; None if it refuses the file."""
     with FiledServer(binary) as server:
-        settings = re.sub(r"data-dir: .*\n", "", server.settings()) + "heartbeat-interval: 10\nelection-timeout: 100\n"
+        settings = re.sub(r"data-dir: .*\n", "", server.settings())
         (server.data / "etcd.yml").write_text(settings + text + "\n")
         try:
             server.start(prefix=["env", f"--chdir={server.data}"])

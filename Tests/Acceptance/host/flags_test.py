@@ -12,7 +12,7 @@ import pytest
 from framework.clients.rpc import Client, message
 from framework.faults.damage import put_many
 from framework.members.clusters import NamespaceCluster, in_own_network
-from framework.members.servers import OURS, REPOSITORY, Server
+from framework.members.servers import OURS, REPOSITORY, Server, eventually
 
 TABLES = sorted((REPOSITORY / "Sources/Member/DaemonConfiguration").glob("FlagTable*.swift"))
 ENTRY = re.compile(r'(?:Flag|switched)\(\s*"([^"]+)",(?:\s*\.\w+,)?\s*(?:\.\w+\()?\s*\\(\.[\w.]+(?:\[\.\w+\])?)')
@@ -86,10 +86,8 @@ def test_the_log_file_is_set_aside_when_it_is_full(tmp_path):
         OURS, "--enable-log-rotation", f"--log-rotation-config-json={options}", f"--log-outputs={log}",
     ) as server:
         server.start()
-        deadline = time.monotonic() + 20
-        while not (aside := list(tmp_path.glob("etcd-*.log.gz"))) or log.with_name(aside[0].name[:-3]).exists():
-            assert time.monotonic() < deadline, list(tmp_path.iterdir())
-            time.sleep(0.05)
+        aside = eventually(lambda: list(tmp_path.glob("etcd-*.log.gz")))
+        eventually(lambda: not aside[0].with_suffix("").exists())
     assert re.fullmatch(r"etcd-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}\.log\.gz", aside[0].name)
     assert gzip.decompress(aside[0].read_bytes()) == b"x" * (1 << 20)
     assert json.loads(log.read_text().splitlines()[0])["msg"]

@@ -13,9 +13,9 @@ from framework.clients.rpc import revision
 from framework.commands.tools import PROGRAMS
 from framework.faults.damage import count_keys, put_many, snapshots
 from framework.host.page_cache import database, evict
-from framework.members.automatic import QUICK, start, unstarted
+from framework.members.automatic import start, unstarted
 from framework.members.clusters import Cluster
-from framework.members.servers import OURS, REAL, TEST_PROGRAMS, eventually
+from framework.members.servers import OURS, QUICK, REAL, TEST_PROGRAMS, eventually
 
 HARDENED = [sys.executable, TEST_PROGRAMS / "hardened.py"]
 USUAL, STRICT = "@system-service", "@system-service ~ @privileged @resources"

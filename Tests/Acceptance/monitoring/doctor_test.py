@@ -10,9 +10,9 @@ from framework.clients.rpc import Client, message, outcome
 from framework.commands.doctor import advice, findings
 from framework.faults.advice import KEYS, has_keys, shell
 from framework.faults.damage import PUT, count_keys, put_many
-from framework.members.automatic import QUICK, start, unstarted
+from framework.members.automatic import start, unstarted
 from framework.members.clusters import Cluster
-from framework.members.servers import OURS, REAL, Server, eventually
+from framework.members.servers import OURS, QUICK, REAL, Server, eventually
 
 
 def test_members_that_are_only_slow_are_asked_again_and_not_restored():
@@ -20,8 +20,14 @@ def test_members_that_are_only_slow_are_asked_again_and_not_restored():
         put_many(cluster.leader(), KEYS)
         for each in cluster.members[1:]:
             os.kill(each.process.pid, signal.SIGSTOP)
-        found = findings(cluster.members[0].endpoint, "--command-timeout=1s")
-        assert "restore" not in json.dumps(found) and "may be overloaded" in found[0]["text"]
+
+        def seen():
+            """On a busy machine the first member may miss the short timeout too."""
+            found = findings(cluster.members[0].endpoint, "--command-timeout=1s")
+            assert "restore" not in json.dumps(found)
+            return found and "may be overloaded" in found[0]["text"] and found
+
+        found = eventually(seen)
         for each in cluster.members[1:]:
             os.kill(each.process.pid, signal.SIGCONT)
         cluster.leader()

@@ -17,10 +17,10 @@ from framework.faults.damage import PUT
 from framework.members.automatic import unstarted
 from framework.members.clusters import Cluster
 from framework.members.proxies import Gateway, Proxy
-from framework.members.servers import OURS, REAL, Server, eventually, free_ports
+from framework.members.servers import OURS, QUICK, REAL, Server, eventually, free_ports
 from framework.security.certificates import SecureCluster, SecureMember, flags, make
 
-FLAGS = ["--heartbeat-interval=20", "--election-timeout=500", "--quota-backend-bytes=1000000", "--bcrypt-cost=4"]
+FLAGS = [*QUICK, "--quota-backend-bytes=1000000", "--bcrypt-cost=4"]
 # The findings in each state. A member goes on healing only while another one is down.
 SEEN = {
     "healthy": [],

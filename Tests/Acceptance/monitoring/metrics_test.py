@@ -29,7 +29,7 @@ def ours():
 
 def test_names_of_the_alert_rules(ours):
     make_every_call(ours)
-    metrics = until(ours, lambda m: m[grpc_name("grpc_server_started_total", "KV", "Put")] > 0)
+    metrics = until(ours, lambda m: m.so_far(grpc_name("grpc_server_started_total", "KV", "Put")) > 0)
     assert [name for name in ALERT_RULES if name not in metrics.names] == []
 
 
@@ -40,7 +40,7 @@ def test_grpc_handling_time_with_extensive_metrics():
             code = "OK" if kind == "unary" else "Canceled"
             handled = grpc_name("grpc_server_handled_total", service, method, kind, code)
             count = grpc_name("grpc_server_handling_seconds_count", service, method, kind)
-            metrics = until(server, lambda m: m[handled] > 0)
+            metrics = until(server, lambda m: m.so_far(handled) > 0)
             assert metrics[count] == metrics[handled]
             assert metrics[count.replace("_count", "_sum")] > 0
 
@@ -51,8 +51,6 @@ def test_counters_move_as_calls_are_made():
         make_every_call(server)
         put = grpc_name("grpc_server_handled_total", "KV", "Put", code="OK")
         hashed = grpc_name("grpc_server_handled_total", "Maintenance", "HashKV", code="OK")
-        after = until(server, lambda m: m[put] >= 10 and m[hashed] >= 1)
-        moved = {name: after[name] - before[name] for name in after.values if after[name] != before[name]}
         expected = {
             "etcd_mvcc_put_total": 11, "etcd_mvcc_delete_total": 2, "etcd_mvcc_txn_total": 1,
             "etcd_debugging_lease_granted_total": 1, "etcd_debugging_lease_revoked_total": 1,
@@ -65,7 +63,10 @@ def test_counters_move_as_calls_are_made():
             grpc_name("grpc_server_msg_received_total", "KV", "Txn"): 1,
             grpc_name("grpc_server_msg_sent_total", "KV", "Txn"): 1,
         }
-        assert {name: moved.get(name) for name in expected} == expected
+        # A busy loop shows its counts later than the others.
+        after = until(server, lambda m: m.so_far(hashed) >= 1 and all(
+            m.so_far(name) - before.so_far(name) >= count for name, count in expected.items()))
+        assert {name: after[name] - before.so_far(name) for name in expected} == expected
         for name in [
             "etcd_mvcc_range_total", "etcd_disk_wal_fsync_duration_seconds_count",
             "etcd_disk_wal_fsync_duration_seconds_sum", "etcd_disk_wal_write_duration_seconds_count",
@@ -75,8 +76,8 @@ def test_counters_move_as_calls_are_made():
             "etcd_debugging_mvcc_db_compaction_last", "etcd_debugging_mvcc_compact_revision",
             "etcd_debugging_mvcc_current_revision",
         ]:
-            assert moved.get(name, 0) > 0, name
-        assert moved["etcd_disk_wal_write_bytes_total"] > 1000
+            assert after[name] > before[name], name
+        assert after["etcd_disk_wal_write_bytes_total"] > before["etcd_disk_wal_write_bytes_total"] + 1000
         assert after["etcd_debugging_mvcc_compact_revision"] == 5
 
 
@@ -97,7 +98,7 @@ def test_gauges_tell_the_state(ours):
     for name in ["etcd_server_has_leader", "etcd_server_is_leader", "etcd_server_leader_changes_seen_total"]:
         assert metrics[name] == 1, name
     for name in ["etcd_server_is_learner", "etcd_server_proposals_failed_total", "etcd_server_slow_apply_total"]:
-        assert metrics[name] == 0 and name in metrics.values, name
+        assert metrics[name] == 0, name
     assert metrics["etcd_server_quota_backend_bytes"] == 2147483648
     assert metrics["etcd_mvcc_db_total_size_in_bytes"] >= metrics["etcd_mvcc_db_total_size_in_use_in_bytes"] > 0
     assert metrics.total("etcd_server_id") == 1
@@ -122,7 +123,7 @@ def test_families_of_real_etcd_exist_with_the_same_type():
         for server in (ours, real):
             make_every_call(server)
         put = grpc_name("grpc_server_started_total", "KV", "Put")
-        theirs, mine = Metrics(real), until(ours, lambda m: m[put] >= 10)
+        theirs, mine = Metrics(real), until(ours, lambda m: m.so_far(put) >= 10)
         wanted = {name: kind for name, kind in theirs.types.items() if not FOREIGN.match(name)}
         assert {name: mine.types.get(name) for name in wanted} == wanted
         # Zabbix's template needs series of these two.

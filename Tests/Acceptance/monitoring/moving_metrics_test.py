@@ -1,11 +1,8 @@
 """Every family of /metrics moves when a cluster is driven through everything."""
 
-import os
 import pathlib
 import queue
 import re
-import signal
-import time
 
 import grpc
 import pytest
@@ -14,6 +11,7 @@ from framework.members.clusters import Cluster
 from framework.clients.load import Writers
 from framework.members.metrics import FOREIGN, Metrics, grpc_name, make_every_call, until
 from framework.clients.rpc import message
+from framework.members.servers import eventually
 
 SOURCES = pathlib.Path(__file__).resolve().parents[3] / "Sources/Support/Telemetry"
 
@@ -82,7 +80,10 @@ def drive(cluster):
         client.kv("Range", message("RangeRequest")(key=b"k", revision=1 << 40))
     identity = leader.status().header.member_id
     client.maintenance("Alarm", message("AlarmRequest")(action=1, memberID=identity, alarm=1))
-    time.sleep(1.2)
+    shown = [
+        "etcd_debugging_mvcc_watcher_total", "etcd_debugging_server_lease_expired_total",
+        "etcd_debugging_server_alarms"]
+    until(leader, lambda metrics: all(name in metrics.names and metrics.total(name) for name in shown))
     yield "an alarm and a watch"
     watch.cancel()
     client.maintenance("Alarm", message("AlarmRequest")(action=2, memberID=identity, alarm=1))
@@ -99,11 +100,9 @@ def drive(cluster):
         unstarted = next(each for name, each in ids.items() if not name)
         assert cluster.etcdctl("member", "promote", unstarted)[0] != 0
         learner.start()
+        until(learner, lambda metrics: metrics["etcd_server_is_learner"])
         yield "a learner"
-        deadline = time.monotonic() + 20
-        while cluster.etcdctl("member", "promote", unstarted)[0] != 0:
-            assert time.monotonic() < deadline
-            time.sleep(0.2)
+        eventually(lambda: cluster.etcdctl("member", "promote", unstarted)[0] == 0)
         writers.wait_for_more(50)
     yield "a voter"
     for each in cluster.members:
@@ -123,18 +122,20 @@ def test_every_family_moves_or_has_a_reason():
         "--warning-apply-duration=1ns"]
     with Cluster(*flags) as cluster:
         moved, first = set(), {}
-        for stage in drive(cluster):
-            time.sleep(1.5)  # The loops publish their counts once a second.
+        wanted = {
+            name for name in registered()
+            if not FOREIGN.match(name) and not any(re.fullmatch(reason, name) for reason in REASONS)}
+
+        def unmoved():
             for each in cluster.running:
                 for name, value in Metrics(each).values.items():
                     if value != 0 or first.setdefault((each, name), value) != value:
                         moved.add(re.sub(r"_(bucket|sum|count)$", "", name.partition("{")[0]))
-            print(stage, len(moved))
-        still = {name for name in registered() if not any(re.fullmatch(name, each) for each in moved)}
-        unexplained = {
-            name for name in still
-            if not FOREIGN.match(name) and not any(re.fullmatch(reason, name) for reason in REASONS)}
-        assert not unexplained, "\n".join(sorted(unexplained))
+            return sorted(name for name in wanted if not any(re.fullmatch(name, each) for each in moved))
+
+        for stage in drive(cluster):
+            print(stage, unmoved())
+        eventually(lambda: not unmoved())
 
 
 def test_requests_of_ordinary_clients_and_living_keys_are_counted():
@@ -145,12 +146,11 @@ def test_requests_of_ordinary_clients_and_living_keys_are_counted():
             client.kv("Put", message("PutRequest")(key=b"%d" % number))
         client.kv("DeleteRange", message("DeleteRangeRequest")(key=b"0", range_end=b"4"))
         deletions = grpc_name("grpc_server_handled_total", "KV", "DeleteRange", code="OK")
-        metrics = until(member, lambda each: each[deletions] and each["etcd_debugging_mvcc_keys_total"] == 6)
+        metrics = until(member, lambda each: each.so_far(deletions) and each["etcd_debugging_mvcc_keys_total"] == 6)
         requests = 'etcd_server_client_requests_total{client_api_version="unknown",type="unary"}'
         assert metrics[requests] >= 11
         put = 'etcd_server_request_duration_seconds_count{success="true",type="Put"}'
         assert metrics[put] == 10
-        os.kill(member.process.pid, signal.SIGTERM)
-        member.process.wait()
+        member.stop()
         member.start()
         assert Metrics(member)["etcd_debugging_mvcc_keys_total"] == 6

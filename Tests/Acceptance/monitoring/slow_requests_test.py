@@ -3,7 +3,6 @@
 `CallStageTests` makes every stage slow, these tests those that depend on a disk, on other members and on a client.
 """
 
-import json
 import os
 import signal
 import threading
@@ -16,7 +15,8 @@ from framework.members.clusters import Cluster
 from framework.clients.frames import DATA, HEADERS, WINDOW_UPDATE, Connection, call, frame
 from framework.faults.hanging_disks import shim
 from framework.clients.rpc import Client, message
-from framework.members.servers import OURS, Server
+from framework.members.logs import find
+from framework.members.servers import OURS, Server, eventually
 
 __all__ = ["shim"]
 
@@ -34,20 +34,15 @@ def seconds(text):
 STAGES = ["queue", "commit", "apply", "read-point", "read", "work", "send"]
 
 
-def slow_stage(server, method, patience=10):
+def slow_stage(server, method):
     """The stage with most of the time, of the last slow call of that method."""
-    deadline = time.monotonic() + patience
-    while time.monotonic() < deadline:
-        lines = [json.loads(line) for line in server.log_text().splitlines() if '"request stats"' in line]
-        lines = [line for line in lines if line["response type"].endswith(f"/{method}")]
-        if lines:
-            times = {name: seconds(lines[-1][name]) for name in STAGES if name in lines[-1]}
-            assert sum(times.values()) > 0.3
-            slowest = max(times, key=times.get)
-            assert times[slowest] > 0.8 * sum(times.values()), times
-            return slowest
-        time.sleep(0.1)
-    raise AssertionError(f"no slow {method} is in the log")
+    line = eventually(
+        lambda: [each for each in find(server, "request stats") if each["response type"].endswith(f"/{method}")])[-1]
+    times = {name: seconds(line[name]) for name in STAGES if name in line}
+    assert sum(times.values()) > 0.3
+    slowest = max(times, key=times.get)
+    assert times[slowest] > 0.8 * sum(times.values()), times
+    return slowest
 
 
 def put(server, **options):

@@ -1,6 +1,7 @@
 """--enable-distributed-tracing: the spans of calls that a collector gets, beside those of a real etcd."""
 
 import contextlib
+import socket
 import time
 import urllib.request
 
@@ -10,7 +11,7 @@ import pytest
 from framework.security.certificates import make
 from framework.members.collector import Collector, attributes
 from framework.members.judges import spelled_for
-from framework.members.metrics import Metrics
+from framework.members.metrics import Metrics, until
 from framework.clients.rpc import Client, message
 from framework.members.servers import OURS, REAL, Server, free_ports
 
@@ -128,7 +129,8 @@ def test_the_caller_decides_where_nothing_is_sampled(collector):
 def test_without_the_flag_nothing_is_sent(collector):
     with Server(OURS, f"--experimental-distributed-tracing-address={collector.address}") as server:
         put(server.start(), metadata=[("traceparent", f"00-{TRACE}-{CALLER}-01")])
-        time.sleep(2)
+        # A member that stops sends the spans that it has left.
+        server.stop()
     assert not collector.requests
 
 
@@ -175,10 +177,14 @@ def test_a_missing_collector_is_logged_once_and_gets_the_traces_when_it_is_there
     with traced(f"127.0.0.1:{port}") as server:
         put(server.start())
         server.logged("traces cannot be sent")
-        time.sleep(2.5)  # It tries again after a second.
-        assert len(failures(server)) == 1
+        # Its next attempt fails too.
+        with socket.create_server(("127.0.0.1", port)) as listener:
+            listener.settimeout(60)
+            listener.accept()[0].close()
         with contextlib.closing(Collector(port=port)) as collector:
             collector.wait_for(lambda spans: any(span.name == f"{KV}/Put" for span in spans))
+            server.logged("traces are sent again")
+            assert len(failures(server)) == 1
 
 
 @pytest.mark.timed
@@ -191,10 +197,7 @@ def test_calls_do_not_wait_for_a_collector_and_lost_traces_are_counted(options):
         for _ in range(4000):
             client.kv("Range", request, timeout=1)
         assert time.monotonic() - began < 30
-        deadline = time.monotonic() + 10
-        while not (lost := Metrics(server)["etcd_server_traces_lost_total"]) and time.monotonic() < deadline:
-            time.sleep(0.2)
-        assert lost > 0
+        until(server, lambda metrics: metrics["etcd_server_traces_lost_total"] > 0)
         began = time.monotonic()
         server.stop()
         assert time.monotonic() - began < 5

@@ -1,7 +1,6 @@
 """Every connection, call and watch ends for a reason that is logged and counted."""
 
 import queue
-import time
 
 import grpc
 import pytest
@@ -42,7 +41,7 @@ def test_ends_are_logged_at_debug_and_counted():
         wanted = [
             ended("watch", "compacted"), ended("watch", "cancelled_by_client"), ended("call", "refused"),
             ended("call", "answered"), ended("connection", "closed_by_client")]
-        metrics = until(member, lambda m: all(m[name] > 0 for name in wanted))
+        metrics = until(member, lambda m: all(m.so_far(name) > 0 for name in wanted))
         assert metrics[ended("watch", "compacted")] == metrics[ended("watch", "cancelled_by_client")] == 1
         assert wait_for(member, "watch ended", level="debug", reason="compacted")[0]["remote"]
         assert wait_for(member, "connection ended", level="debug", reason="closed_by_client")
@@ -64,5 +63,6 @@ def test_what_the_cluster_owes_its_clients_is_a_warning():
         told = wait_for(leader, "etcdserver: request timed out", level="warn", reason="timed_out")
         assert told[0]["method"].startswith("/etcdserverpb.KV/")
         assert wait_for(leader, "waiting for ReadIndex response took too long, retrying")
-        time.sleep(0.1)
+        # Its log is complete when it has stopped.
+        leader.stop()
         assert not find(leader, "ended")  # What clients do is for debugging.

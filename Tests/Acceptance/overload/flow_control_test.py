@@ -25,7 +25,7 @@ from framework.clients.rpc import Client, message
 from framework.clients.transports import HTTP1, TwoPortServer, encoded
 from framework.clients.windows import MIB, PUT, RANGE, SMALL_WINDOWS, TXN, answer_sizes, ask, fill, open_windows
 from framework.members.clusters import Cluster
-from framework.members.memory import peak_memory
+from framework.members.memory import is_idle, peak_memory
 from framework.members.proxies import Proxy
 from framework.members.servers import OURS, Server, eventually
 
@@ -43,12 +43,12 @@ def follower():
 
 
 def wait_until_idle(server):
-    def is_idle():
+    def has_rested():
         before = server.cpu_seconds()
         time.sleep(0.5)
-        return server.cpu_seconds() - before < 0.02
+        return server.cpu_seconds() - before < 0.02 and is_idle(server)
 
-    eventually(is_idle, 120)
+    eventually(has_rested, 120)
 
 
 @pytest.mark.parametrize("way", ["gRPC", "proxy", "JSON"])

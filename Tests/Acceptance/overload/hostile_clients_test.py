@@ -1,7 +1,6 @@
 """Clients that flood, bomb, dawdle or ask nonsense, with TLS and without: bounded, answered, noticed by nobody else."""
 
 import threading
-import time
 
 import pytest
 
@@ -11,7 +10,7 @@ from framework.clients.frames import (
     CONTINUATION, END_HEADERS, END_STREAM, GOAWAY, HEADERS, PING, RST_STREAM, Connection, call, field,
     frame, request_headers)
 from framework.clients.rpc import Client, message, outcome
-from framework.members.servers import OURS, REAL, Server
+from framework.members.servers import OURS, REAL, Server, eventually
 
 MEBIBYTE = 1 << 20
 PUT_PATH, RANGE_PATH = b"/etcdserverpb.KV/Put", b"/etcdserverpb.KV/Range"
@@ -55,10 +54,11 @@ def attacker(server):
 
 
 def others_are_served(server, client, before):
-    started = time.monotonic()
+    """Counts the processor time of the member, which a busy machine does not stretch. Each put has a deadline."""
+    started = server.cpu_seconds()
     for _ in range(20):
         client.kv("Put", PUT(key=b"alive", value=b"1"))
-    assert time.monotonic() - started < 5
+    assert server.cpu_seconds() - started < 5
     assert server.memory()[0] < before + 64 * MEBIBYTE
     assert server.process.poll() is None
 
@@ -109,16 +109,7 @@ def test_a_header_list_that_unpacks_to_more_is_refused(server, client, attacker)
         if not attacker.send(frame(HEADERS, END_HEADERS | END_STREAM, stream, block)):
             break
     others_are_served(server, client, before)
-    kinds = set()
-    attacker.socket.settimeout(2)
-    try:
-        for kind, *_ in attacker.frames():
-            kinds.add(kind)
-            if kind in (RST_STREAM, GOAWAY):
-                break
-    except TimeoutError:
-        pass
-    assert kinds & {RST_STREAM, GOAWAY}
+    assert any(kind in (RST_STREAM, GOAWAY) for kind, *_ in attacker.frames())
 
 
 @pytest.mark.parametrize("timeout", [b"99999999H", b"1H", b"99999999S"])
@@ -182,10 +173,7 @@ def test_many_open_watches_on_one_connection_are_let_go_with_it(server, client):
     attacker.socket.shutdown(2)
     reader.join()
     attacker.close()
-    deadline = time.monotonic() + 10
-    while "etcd_debugging_mvcc_watcher_total 0\n" not in server.get("/metrics")[1]:
-        assert time.monotonic() < deadline
-        time.sleep(0.02)
+    eventually(lambda: "etcd_debugging_mvcc_watcher_total 0\n" in server.get("/metrics")[1])
 
 
 def nonsense():

@@ -4,7 +4,6 @@ import contextlib
 import json
 import pathlib
 import socket
-import time
 import types
 import typing
 
@@ -17,7 +16,7 @@ from framework.clients.rpc import Client, message
 from framework.clients.transports import HTTP1, HTTP2, TwoPortServer, WebSocket, encoded
 from framework.clients.windows import MIB, answer_sizes, ask, fill
 from framework.host.control_groups import memory_cap
-from framework.members.memory import held_bytes, peak_memory
+from framework.members.memory import held_bytes, is_idle, peak_memory
 from framework.members.servers import OURS, Server, eventually
 
 
@@ -128,22 +127,6 @@ def server(tmp_path_factory):
                 puts = [{"request_put": {"key": b"%0500d" % each, "lease": 1}} for each in range(first, first + 100)]
                 client.kv("Txn", message("TxnRequest")(success=puts))
         yield member
-
-
-def is_idle(server):
-    """Processor time would not tell, because on a busy machine a thread with work may get none."""
-    def runnable_threads():
-        total = 0
-        for thread in pathlib.Path(f"/proc/{server.process.pid}/task").iterdir():
-            with contextlib.suppress(OSError):
-                total += (thread / "stat").read_text().rsplit(")", 1)[1].split()[0] == "R"
-        return total
-
-    for _ in range(5):
-        time.sleep(0.013)
-        if runnable_threads():
-            return False
-    return True
 
 
 def leave_unread(server, begun, are_held=True):

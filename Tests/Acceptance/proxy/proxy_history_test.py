@@ -12,8 +12,8 @@ import time
 import grpc
 
 from framework.members.proxies import Proxy, creation
-from framework.clients.rpc import Client, message
-from framework.members.servers import OURS, Server
+from framework.clients.rpc import Client, message, revision
+from framework.members.servers import OURS, Server, eventually
 
 SEED = int(os.environ.get("PROXY_SEED", "1"))
 KEYS = [b"k0", b"k1", b"k2"]
@@ -30,6 +30,7 @@ class Reader(threading.Thread):
         self.start_revision = self.random.choice([0, 0, 1, 1, self.random.randrange(1, 300)])
         self.key, self.range_end = self.random.choice([(b"k", b"l"), (self.random.choice(KEYS), b"")])
         self.ending = threading.Event()
+        self.is_created = False
         self.seen = []
         self.problem = None
 
@@ -47,6 +48,7 @@ class Reader(threading.Thread):
             for answer in self.call:
                 if answer.created:
                     self.start_revision = self.start_revision or answer.header.revision + 1
+                    self.is_created = True
                 elif not answer.events:
                     progress = max(progress, answer.header.revision)
                 for event in answer.events:
@@ -83,7 +85,7 @@ def write(endpoint, ending):
 def test_every_watcher_sees_its_history():
     with Server(OURS) as server, Proxy(server.start().endpoint) as proxy:
         ending = threading.Event()
-        writer = threading.Thread(target=write, args=(server.endpoint, ending))
+        writer = threading.Thread(target=write, args=(server.endpoint, ending), daemon=True)
         writer.start()
         readers = [Reader(proxy.address, number) for number in range(30)]
         for reader in readers:
@@ -92,7 +94,10 @@ def test_every_watcher_sees_its_history():
             time.sleep(2)
             stop()
             server.start()
-        time.sleep(1)
+        # What a watcher has to see is known only when it has been created.
+        eventually(lambda: all(reader.is_created or reader.problem for reader in readers))
+        restarted = revision(server)
+        eventually(lambda: revision(server) > restarted + 100)
         ending.set()
         writer.join()
         client = Client(server.endpoint)
@@ -100,14 +105,10 @@ def test_every_watcher_sees_its_history():
         everything = Reader(server.endpoint, -1)
         everything.delay, everything.start_revision, everything.key, everything.range_end = 0, 1, b"k", b"l"
         everything.start()
-        deadline = time.monotonic() + 60
-        while not everything.seen or everything.seen[-1][0] < last:
-            assert time.monotonic() < deadline
-            time.sleep(0.05)
+        eventually(lambda: everything.seen and everything.seen[-1][0] >= last, 60)
         for reader in readers:
             expected = reader.expected(everything.seen)
-            while len(reader.seen) < len(expected) and not reader.problem and time.monotonic() < deadline:
-                time.sleep(0.05)
+            eventually(lambda: reader.problem or reader.seen[-1:] >= expected[-1:], 60)
             assert reader.problem is None and reader.seen == expected, f"seed {SEED}: {reader.problem}"
         for reader in [*readers, everything]:
             reader.ending.set()

@@ -16,6 +16,7 @@ import pytest
 
 from framework.security.certificates import LOCAL, SecureServer, flags, make
 from framework.members.clusters import Cluster
+from framework.members.metrics import until
 from framework.members.proxies import Proxy, Watch, creation, watchers
 from framework.clients.rpc import Client, message, outcome
 from framework.members.servers import OURS, REAL, Server, eventually, free_ports
@@ -143,9 +144,7 @@ def test_watches_and_writes_go_on_when_a_member_dies():
         cluster.leader()
         names = {id: name for name, id in cluster.ids().items()}
         next(each for each in cluster.members if each.name == names[used]).kill()
-        deadline = time.monotonic() + 20
-        while outcome(client.kv, "Put", message("PutRequest")(key=b"k", value=b"3"))[0] != "ok":
-            assert time.monotonic() < deadline
+        eventually(lambda: outcome(client.kv, "Put", message("PutRequest")(key=b"k", value=b"3"))[0] == "ok")
         assert [value for _, _, value, _ in watch.events(4)] == [b"0", b"1", b"2", b"3"]
 
 
@@ -178,16 +177,17 @@ def test_renewals_of_a_lease_are_shared_and_keep_it_alive():
     with Server(OURS) as server, Proxy(server.start().endpoint) as proxy:
         client = Client(proxy.address)
         lease = int(proxy.etcdctl("lease", "grant", "2")[1].split()[1], 16)
-        deadline = time.monotonic() + 4
+        deadline, renewed = time.monotonic() + 4, 0
         while time.monotonic() < deadline:
             assert renewals(client, lease) == [(lease, 2)]
+            renewed += 1
             time.sleep(0.2)
         assert renewals(client, 99) == [(99, 0)]
         # All that come while one is under way have its answer.
         lease = int(proxy.etcdctl("lease", "grant", "600")[1].split()[1], 16)
         assert renewals(client, lease) == [(lease, 600)]
-        time.sleep(1.5)  # the member counts now and then
-        before = count(server.get("/metrics")[1], "etcd_debugging_lease_renewed_total")
+        counter = "etcd_debugging_lease_renewed_total"
+        before = until(server, lambda metrics: metrics[counter] > renewed)[counter]
         received = ('grpc_server_msg_received_total{grpc_method="LeaseKeepAlive",'
                     'grpc_service="etcdserverpb.Lease",grpc_type="bidi_stream"}')
         asked = count(proxy.page("/proxy/metrics")[1], received)
@@ -196,14 +196,12 @@ def test_renewals_of_a_lease_are_shared_and_keep_it_alive():
         threads = [threading.Thread(target=lambda: answers.append(renewals(client, lease, lease))) for _ in range(20)]
         for each in threads:
             each.start()
-        while count(proxy.page("/proxy/metrics")[1], received) < asked + 40:
-            time.sleep(0.02)
+        eventually(lambda: count(proxy.page("/proxy/metrics")[1], received) >= asked + 40)
         server.process.send_signal(signal.SIGCONT)
         for each in threads:
             each.join()
         assert answers == [[(lease, 600)] * 2] * 20
-        time.sleep(1.5)
-        assert count(server.get("/metrics")[1], "etcd_debugging_lease_renewed_total") == before + 1
+        assert until(server, lambda metrics: metrics[counter] > before)[counter] == before + 1
 
 
 def test_a_remembered_answer_is_never_older_than_what_the_proxy_has_said():
@@ -235,23 +233,22 @@ def test_users_see_what_is_theirs():
         assert watch[0] != 0 and "permission denied" in watch[2]
 
 
+def members_of(proxy):
+    return json.loads(proxy.etcdctl("member", "list", "-w", "json")[1]).get("members", [])
+
+
 def test_proxies_find_each_other_under_a_prefix():
     with Server(OURS) as server:
         more = ["--resolver-prefix=proxies", "--resolver-ttl=3"]
         with Proxy(server.start().endpoint, *more) as first, \
                 Proxy(server.endpoint, *more, binary=REAL) as second, Proxy(server.endpoint) as alone:
-            deadline = time.monotonic() + 10
-            while True:
-                listed = json.loads(first.etcdctl("member", "list", "-w", "json")[1])["members"]
-                if len(listed) == 2:
-                    break
-                assert time.monotonic() < deadline, listed
-                time.sleep(0.1)
+            listed = eventually(lambda: len(found := members_of(first)) == 2 and found)
             assert {each["clientURLs"][0] for each in listed} == {first.address, second.address}
             assert len({each["name"] for each in listed}) == 1
-            own = json.loads(alone.etcdctl("member", "list", "-w", "json")[1])["members"]
-            assert [each["clientURLs"] for each in own] == [[alone.address]]
-            time.sleep(4)  # longer than an entry lives that nobody renews
+            assert [each["clientURLs"] for each in members_of(alone)] == [[alone.address]]
+            # An entry that nobody renews would expire before a later lease with the same TTL.
+            later = server.etcdctl("lease", "grant", "3")[1].split()[1]
+            eventually(lambda: "found" in (leases := server.etcdctl("lease", "list")[1]) and later not in leases)
             assert first.address in server.etcdctl("get", "proxies/", "--prefix", "--keys-only")[1]
             first.process.send_signal(signal.SIGTERM)
             assert first.process.wait(timeout=10) == -signal.SIGTERM

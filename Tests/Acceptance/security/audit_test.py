@@ -4,7 +4,6 @@ import json
 import os
 import stat
 import subprocess
-import time
 
 from framework.security.certificates import LOCAL, SecureServer, make
 from framework.members.clusters import Cluster
@@ -13,13 +12,10 @@ from framework.clients.rpc import message
 from framework.members.servers import eventually
 
 
-def entries(path, count, seconds=10):
+def entries(path, count, seconds=30):
     """The lines of the file, once there are so many."""
-    deadline = time.monotonic() + seconds
-    while len(lines := path.read_text().splitlines()) < count:
-        assert time.monotonic() < deadline, lines
-        time.sleep(0.05)
-    return [json.loads(line) for line in lines]
+    eventually(lambda: path.read_bytes().count(b"\n") >= count, seconds)
+    return [json.loads(line) for line in path.read_text().split("\n")[:-1]]
 
 
 def test_a_call_through_the_gateway_is_recorded_with_its_certificate(tmp_path):

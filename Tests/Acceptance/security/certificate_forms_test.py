@@ -14,7 +14,7 @@ import time
 import pytest
 
 from framework.members.judges import go_minor
-from framework.members.servers import ETCDCTL, OURS, REAL, Server
+from framework.members.servers import ETCDCTL, OURS, QUICK, REAL, Server
 from framework.security.certificates import SecureServer
 from framework.security.x509 import (
     ANY_POLICY,
@@ -43,7 +43,6 @@ from framework.security.x509 import (
 OUR_ETCDCTL = str(pathlib.Path(OURS).with_name("etcdctl"))
 CA = basic_constraints()
 LOCAL = names("DNS:localhost", "IP:127.0.0.1")
-QUICK = ("--heartbeat-interval=10", "--election-timeout=100")
 UNKNOWN = "1.2.3.4.5"
 TLS_1_2, TLS_1_3 = ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3
 

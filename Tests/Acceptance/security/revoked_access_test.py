@@ -40,13 +40,18 @@ def add_users(server):
         run(server, *command.split())
 
 
+@pytest.fixture
+def token_seconds():
+    return 300
+
+
 @pytest.fixture(params=["simple", "jwt"])
-def server(request, tmp_path):
+def server(request, tmp_path, token_seconds):
     option = "simple"
     if request.param == "jwt":
         public, private = make(tmp_path, "tokens")
-        option = f"jwt,sign-method=ES256,pub-key={public},priv-key={private},ttl=2s"
-    with Server(OURS, "--bcrypt-cost=4", f"--auth-token={option}", "--auth-token-ttl=2") as server:
+        option = f"jwt,sign-method=ES256,pub-key={public},priv-key={private},ttl={token_seconds}s"
+    with Server(OURS, "--bcrypt-cost=4", f"--auth-token={option}", f"--auth-token-ttl={token_seconds}") as server:
         add_users(server.start())
         server.client = lambda: Client(server.endpoint)
         yield server
@@ -79,7 +84,6 @@ def observe(address, metadata):
 
 def lock(server, address, metadata):
     """Returns the call, when its key stands behind that of a holder."""
-    as_root(server, "put secret/lock/0 held")
     call = Client(address).channel.unary_unary("/v3lockpb.Lock/Lock").future(
         message("LockRequest")(name=b"secret/lock").SerializeToString(), metadata=metadata, timeout=30)
     eventually(lambda: queue_length(server) == 2)
@@ -91,11 +95,12 @@ def queue_length(server):
 
 
 def open_calls(server, address):
-    as_root(server, "put secret/election/0 first")
-    metadata = token(server, "alice", "pw")
-    watching, observing = watch(address, metadata, b"secret/key"), observe(address, metadata)
+    """Each call gets a new token, because a token may not last for all three."""
+    as_root(server, "put secret/election/0 first", "put secret/lock/0 held")
+    watching = watch(address, token(server, "alice", "pw"), b"secret/key")
+    observing = observe(address, token(server, "alice", "pw"))
     assert next(observing).kv.value == b"first"
-    return watching, observing, lock(server, address, metadata)
+    return watching, observing, lock(server, address, token(server, "alice", "pw"))
 
 
 @pytest.mark.parametrize("withdrawal", ["permission", "user"])
@@ -109,10 +114,12 @@ def test_open_calls_end_before_they_show_what_is_written_next(server, address, w
     eventually(lambda: queue_length(server) == 1 and watchers(server) == 0)
 
 
-def test_other_changes_and_the_end_of_the_token_end_nothing(server, address):
+@pytest.mark.parametrize("token_seconds", [2])
+def test_other_changes_and_the_end_of_the_token_end_nothing(server, address, token_seconds):
     watching, observing, locking = open_calls(server, address)
     as_root(server, *HARMLESS)
-    time.sleep(2.5)
+    # Asking whether a simple token has expired would renew it.
+    time.sleep(token_seconds + 0.5)
     as_root(server, "put secret/key later", "put secret/election/1 next", "del secret/election/0", "del secret/lock/0")
     assert next(watching).events[0].kv.value == b"later"
     assert next(observing).kv.value == b"next"

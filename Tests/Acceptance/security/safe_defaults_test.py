@@ -104,7 +104,7 @@ def test_only_the_key_exchanges_of_go_are_offered(binary, tmp_path):
 def connect(port, authority, pair):
     context = ssl.create_default_context(cafile=authority[0])
     context.load_cert_chain(*pair)
-    link = http.client.HTTPSConnection("127.0.0.1", port, context=context, timeout=3)
+    link = http.client.HTTPSConnection("127.0.0.1", port, context=context, timeout=30)
     assert is_served(link)
     return link
 

@@ -82,9 +82,8 @@ def test_https_and_http_stand_beside_each_other_also_at_one_address(pki):
         for url in f"{urls},https://127.0.0.1:{metrics}".split(","):
             done = subprocess.run(["curl", "-sS", *trusting, f"{url}/health"], capture_output=True, text=True)
             assert '"health":"true"' in done.stdout, (url, done.stderr)
-        with socket.create_connection(("127.0.0.1", server.client_port)) as wrong:
+        with socket.create_connection(("127.0.0.1", server.client_port), timeout=30) as wrong:
             wrong.sendall(b"\x16\x03\x01\x02\x00\x01")
-            wrong.settimeout(3)
             assert wrong.recv(1000).startswith(b"HTTP/1.1 400 ")
         eventually(lambda: any("TLS" in each for each in rejections(server)))
 

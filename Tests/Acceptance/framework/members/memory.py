@@ -1,10 +1,11 @@
-"""How much memory a server holds."""
+"""How much memory a server holds, and whether it has done the work that may take more."""
 
 import contextlib
 import json
 import pathlib
 import re
 import threading
+import time
 from collections.abc import Iterator
 
 from framework.clients.transports import HTTP1
@@ -13,6 +14,22 @@ from framework.members.servers import Server
 
 def held_bytes(server):
     return int(json.loads(next(HTTP1(server).units("/v3/usage/clients", b"{}"))).get("inflight_bytes", 0))
+
+
+def is_idle(server):
+    """Processor time would not tell, because on a busy machine a thread with work may get none."""
+    def runnable_threads():
+        total = 0
+        for thread in pathlib.Path(f"/proc/{server.process.pid}/task").iterdir():
+            with contextlib.suppress(OSError):
+                total += (thread / "stat").read_text().rsplit(")", 1)[1].split()[0] == "R"
+        return total
+
+    for _ in range(5):
+        time.sleep(0.013)
+        if runnable_threads():
+            return False
+    return True
 
 
 def peak_memory(server):

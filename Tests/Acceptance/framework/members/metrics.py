@@ -47,8 +47,8 @@ def grpc_name(family, service, method, kind="unary", code=None):
     return f'{family}{{{labels}grpc_method="{method}",grpc_service="etcdserverpb.{service}",grpc_type="{kind}"}}'
 
 
-def until(server, condition, seconds=15):
-    """Readings until one satisfies: loops publish their counts once per second."""
+def until(server, condition, seconds=30):
+    """The first reading that satisfies the condition. A reading has older counts of a loop that is busy."""
     deadline = time.monotonic() + seconds
     while True:
         metrics = Metrics(server)
