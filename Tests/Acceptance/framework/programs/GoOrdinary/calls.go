@@ -38,6 +38,8 @@ type job struct {
 	kind            string
 	// If this is set, the records have the key of each call, and its beginning is noted too.
 	key func(number int) string
+	// Whether it leaves out the calls that a busy machine has made it miss, and does not begin them all at once.
+	skipsMissed bool
 }
 
 var running sync.WaitGroup
@@ -65,7 +67,7 @@ func every(pause time.Duration, call call) job {
 func newKey(number int) string { return fmt.Sprint(newPrefix, *name, "/", number+1) }
 
 func atNewKeys(kind string, call call) job {
-	return job{pause: steadyPause(), deadline: *deadline, call: call, kind: kind, key: newKey}
+	return job{pause: steadyPause(), deadline: *deadline, call: call, kind: kind, key: newKey, skipsMissed: true}
 }
 
 // named gives the records the name of the habit, unless the job has a kind of its own.
@@ -84,6 +86,9 @@ func (j job) repeat(stop <-chan struct{}) {
 		case <-time.After(time.Until(next)):
 			running.Add(1)
 			go j.once(number)
+		}
+		if j.skipsMissed {
+			next = next.Add(time.Since(next).Truncate(j.pause))
 		}
 	}
 }
