@@ -97,6 +97,9 @@ def test_no_damage_of_one_member_gives_a_wrong_answer_or_needs_an_operator():
                 store.check(victim)
             # A start finds what is left, so that the next damage is the only one.
             assert victim.is_running, victim.log_text()[-3000:]
+            if end == "running":
+                # A member that meets the damage while it stops leaves the rebuild to its next start.
+                victim.process.expect(1)
             victim.kill() if end == "kill" else victim.stop()
             if end != "running":
                 damage_part(victim, part, chance)
