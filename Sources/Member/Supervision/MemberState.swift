@@ -43,6 +43,8 @@ package struct MemberState {
     /// Every other member, with nil for one that is not connected.
     package var programs: [MemberID: PeerProgram?] = [:]
     package var space = DatabaseSpace()
+    /// Seconds since 1970. It may be wrong or jump, so nothing but `HashRota` goes by it.
+    package var timeOfDay: Int64 = 0
 
     init(_ membership: Membership, leader: MemberID?) {
         (self.membership, self.leader) = (membership, leader)

@@ -12,7 +12,7 @@ from framework.members.servers import OURS, REPOSITORY, Server
 FLAGS = REPOSITORY / "docs/operating/flags.md"
 METRICS = REPOSITORY / "docs/operating/metrics.md"
 # The format that each release writes. Never change a number: a new format needs a new release.
-FORMATS = {"1.1.0": 3, "1.2.0": 3, "1.3.0": 3, "1.4.0": 3, "1.5.0": 3, "1.6.0": 3, "1.7.0": 4}
+FORMATS = {"1.1.0": 3, "1.2.0": 3, "1.3.0": 3, "1.4.0": 3, "1.5.0": 3, "1.6.0": 3, "1.7.0": 4, "not released yet": 4}
 
 
 def test_the_pages_on_flags_and_metrics_are_current(tmp_path):

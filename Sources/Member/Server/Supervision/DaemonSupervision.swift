@@ -81,6 +81,7 @@ final class DaemonSupervision: SupervisorHost {
     func complete(_ state: inout MemberState) {
         (state.list, state.space) = (start.disk.list, start.disk.space)
         (state.connected, state.programs) = (Set(links.engine.activePeers.keys), links.engine.peerPrograms)
+        state.timeOfDay = Int64(WallTime.seconds())
     }
 
     func drawID(for action: Supervisor.Action) -> UInt64 { port.queries.drawID() }

@@ -4,7 +4,7 @@ import Time
 ///
 /// A hash reads the whole store, so it is asked for the more rarely the larger the store is. etcd applies
 /// nothing while it hashes, which takes long on a slow disk. So it is asked only when there is a cause, such
-/// as a doubtful entry, and otherwise only its revisions and members are compared.
+/// as a doubtful entry, or when the `HashRota` says so. Otherwise its revisions and members are compared.
 struct ComparisonSchedule {
     /// The last time at which `DoubtfulEntries.count` was seen to grow.
     struct Doubt {
@@ -28,6 +28,8 @@ struct ComparisonSchedule {
     private(set) var isSuspect = false
     /// Set when another member is suspect, because the verdict needs to know which side this one is on.
     var isWanted = false
+    /// Set by the `HashRota`. It buys one attempt, because each may pause etcd.
+    var isHashDue = false
     /// Whether the comparison that has begun last goes without a hash.
     private(set) var sparesHash = false
     private var isNew = true
@@ -58,14 +60,14 @@ struct ComparisonSchedule {
     {
         let isQuick = isEtcd ? megabytes < Self.quickEtcdMegabytes : megabytes <= Self.quickMegabytes
         let isUnknown = !agrees && difference == nil && isQuick
-        let hasCause = isSuspect || isWanted || doubt.count > settled || isUnknown
+        let hasCause = isSuspect || isWanted || isHashDue || doubt.count > settled || isUnknown
         // Equal revisions would not show that a difference in the keys is gone.
         let canSpareHash = isEtcd && !hasCause && difference == nil
         let isOld = now - lastResult >= max(Self.intervalMin, .seconds(canSpareHash ? 0 : megabytes))
         guard running == nil, now >= notBefore, hasCause || isOld || isNew && canSpareHash else {
             return false
         }
-        (running, sparesHash, isNew) = ((now, doubt), canSpareHash, false)
+        (running, sparesHash, isNew, isHashDue) = ((now, doubt), canSpareHash, false, false)
         return true
     }
 

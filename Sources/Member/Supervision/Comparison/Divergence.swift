@@ -16,6 +16,7 @@ struct Divergence {
 
     private var schedules: [MemberID: ComparisonSchedule] = [:]
     private var doubt = ComparisonSchedule.Doubt()
+    private var rota = HashRota()
     private var lastEtcd: MonotonicTime?
     /// The members that have run etcd since the start of this one, and so have its results.
     private var etcdMembers: Set<MemberID> = []
@@ -40,6 +41,7 @@ struct Divergence {
             doubt = .init(count: state.doubtCount, revision: state.revisions.keys, time: now)
         }
         schedules = schedules.filter { id, _ in state.members.contains { $0.id == id } }
+        if let id = rota.due(state, at: now) { schedules[id]?.isHashDue = true }
         var due: [Comparison] = []
         for peer in state.others where state.leader != nil {
             guard let program = state.program(of: peer.id) else { continue }
