@@ -16,7 +16,9 @@ final class MemberHome {
     let directory: DataDirectory
     let voters: ConfigurationState
 
-    init(voters ids: UInt64...) throws {
+    convenience init(voters ids: UInt64...) throws { try self.init(voters: ids) }
+
+    init(voters ids: [UInt64]) throws {
         voters = ConfigurationState(voters: (ids.isEmpty ? [1] : ids).map { MemberID($0) })
         directory = DataDirectory(root: scratch.database, wal: "")
         for folder in [directory.root, directory.member, directory.snapshots] {
@@ -67,9 +69,12 @@ final class MemberHome {
     func entry(_ index: UInt64, term: UInt64) -> Entry { Entry(id: id(term, index), data: [1]) }
 
     /// A log of entries 1 to 5 of term 2, committed up to 4, to which `body` adds.
-    func writeLog(isMarked: Bool = false, _ body: (inout DurableLog) throws -> Void = { _ in }) throws {
+    func writeLog(
+        isMarked: Bool = false, options: LogOptions = LogOptions(),
+        _ body: (inout DurableLog) throws -> Void = { _ in }
+    ) throws {
         let metadata = LogMetadata(memberID: MemberID(1), clusterID: 7)
-        var options = LogOptions()
+        var options = options
         options.marksSyncs = isMarked
         var log = try DurableLog.create(in: directory.wal, metadata: metadata, options: options)
         try log.save((1...5).map { entry($0, term: 2) }, hardState: hardState(2, 4), mustSync: true)

@@ -14,9 +14,7 @@ package struct StartPlan {
     package private(set) var loss: BootError.Loss?
     /// Whether the files that stay, or running peers, have all that a replaced database has.
     private(set) var isCovered: Bool
-    /// Whether the member goes on with what is left, and does not heal from others.
-    private(set) var isUnaided: Bool
-    private let isForced: Bool
+    private(set) var footing: Footing
 
     /// The leave to apply a remedy under these ids.
     package struct Grant: Equatable {
@@ -47,6 +45,30 @@ package struct StartPlan {
         case discard
     }
 
+    /// What the member relies on for the data that it may lack.
+    enum Footing {
+        /// It lacks nothing, or the others give it back.
+        case cluster
+        /// It goes on with its `Remnant`.
+        case remnant
+        /// --force-new-cluster: it goes on alone.
+        case forced
+    }
+
+    /// Where the newest writes are after this start.
+    enum LastCopy: CaseIterable {
+        /// The member has lost nothing, or other voters have them.
+        case withCluster
+        /// The member goes on alone, and its files have every entry.
+        case complete
+        /// The member goes on alone without some, so the revision has to be raised.
+        case shortened
+        /// Only the damaged database may have them. The start is refused, because it would replace that.
+        case inDamagedDatabase
+        /// No file has a state to go on from, so the start is refused.
+        case gone
+    }
+
     /// What may be done about a loss.
     package enum Remedy {
         case refuse
@@ -62,7 +84,7 @@ package struct StartPlan {
     /// others cannot do without it.
     package init(_ survey: DirectorySurvey, remedy: Remedy, granted: Grant?) throws(BootError) {
         if let mismatch = survey.mismatch { throw mismatch }
-        (mark, isForced, isUnaided) = (survey.mark, remedy == .force, remedy == .force)
+        (mark, footing) = (survey.mark, remedy == .force ? .forced : .cluster)
         isCovered = survey.hasEveryEntry || granted?.isCovered == true
         if let log = survey.outline, case .success(let step) = survey.databaseStep(beside: log) {
             database = step
@@ -74,17 +96,33 @@ package struct StartPlan {
         } else if !survey.hasLog {
             log = .create
         }
-        if isForced || (isUnaided || mark?.hasLostEntries == true) && survey.isSoleVoter(survey.localID) {
-            // Nobody will give back what the damaged database has beyond the other files.
-            guard mark == nil || survey.holding != nil, !survey.needsSalvage else {
-                throw loss.map { .lost($0) } ?? .healing(survey.directory)
-            }
-            mark?.hasLostEntries = !survey.hasEveryEntry
-        } else {
-            mark?.hasLostEntries = false
+        switch lastCopy(survey) {
+        case .withCluster, .complete: mark?.hasLostEntries = false
+        case .shortened: mark?.hasLostEntries = true
+        case .inDamagedDatabase, .gone: throw loss.map { .lost($0) } ?? .healing(survey.directory)
         }
-        if !isForced, let id = survey.localID, survey.state(after: database).removed.contains(id) {
+        if footing != .forced, let id = survey.localID, survey.state(after: database).removed.contains(id) {
             throw .removed(survey.directory)
+        }
+    }
+
+    /// Whether the member goes on with what is left, and does not heal from others.
+    var isUnaided: Bool { footing != .cluster }
+
+    func lastCopy(_ survey: DirectorySurvey) -> LastCopy {
+        guard isAlone(survey) else { return .withCluster }
+        if survey.needsSalvage { return .inDamagedDatabase }
+        if mark != nil, survey.holding == nil { return .gone }
+        return survey.hasEveryEntry ? .complete : .shortened
+    }
+
+    /// Whether no other member will give back what this one lacks.
+    private func isAlone(_ survey: DirectorySurvey) -> Bool {
+        switch footing {
+        case .forced: true
+        case .remnant: survey.isSoleVoter(survey.localID)
+        // An earlier start may have gone on alone, and ended before it had raised the revision.
+        case .cluster: mark?.hasLostEntries == true && survey.isSoleVoter(survey.localID)
         }
     }
 
@@ -96,17 +134,12 @@ package struct StartPlan {
         guard remedy != .refuse, !survey.isOfEtcd else { throw .lost(loss) }
         var found = Self.mark(for: survey)
         if let granted { return replaceLog(survey, of: granted.identity, found) }
-        // Of two voters the other has every committed entry, and wins the election. A sole voter has nothing
-        // better than what is left, unless entries lie behind a hole or a later snapshot shows more.
-        // One that is healing knows the voters only as of an old state.
-        guard let identity = survey.identity, let salvage = survey.salvage, survey.hasLog,
-            survey.mark?.hasLostEntries != false, survey.hasState,
-            let voters = survey.configuration()?.voters, voters.count <= 2, voters.contains(identity.memberID)
-        else { throw .lost(loss) }
-        let isCut = salvage.isCut || survey.mark?.hasLostEntries == true
-        let isAllRead = salvage.last.index <= salvage.kept.index || voters.count == 2
-        guard isCovered || isCut && isAllRead && !survey.needsSalvage else { throw .lost(loss) }
-        (found.promises, isUnaided) = (salvage.promises(through: salvage.kept), true)
+        guard Remnant.of(survey, hasEveryEntry: isCovered).suffices else { throw .lost(loss) }
+        guard let identity = survey.identity, let salvage = survey.salvage else {
+            fatalError("A member goes on with what is left of a log that was not read.")
+        }
+        found.promises = salvage.promises(through: salvage.kept)
+        if footing == .cluster { footing = .remnant }
         guard case .logShort = loss else { return replaceLog(survey, of: identity, found) }
         // What is left of the log continues the database. Only a raised revision needs a mark.
         if survey.isSoleVoter(identity.memberID), !survey.hasEveryEntry { mark = found }
@@ -176,7 +209,7 @@ extension StartPlan {
         case .catchUp(let snapshot, _): steps.append("replaces the database by \(snapshot.summary.path)")
         case .discard: steps.append("sets database and snapshots aside, which are not those of the cluster")
         }
-        if isForced {
+        if footing == .forced {
             steps.append("removes all other members")
         } else if mark != nil, !isUnaided {
             steps.append("heals from the other members")
