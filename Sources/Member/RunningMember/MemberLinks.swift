@@ -79,14 +79,6 @@ package final class MemberLinks: Sendable {
         return context
     }
 
-    /// Makes the two workers that guests may use, and gives them to `guests`.
-    package func connect(_ replica: Replica, _ apply: consuming sending ApplyDriver) -> GuestTurns.Workers {
-        let workers = GuestTurns.Workers(
-            replica: SharedWorker(ReplicaDriver(replica, self)), apply: SharedWorker(apply))
-        guests.connect(workers)
-        return workers
-    }
-
     /// Has to be called when the cluster knows this member, which it is told only by a member that is whole.
     /// It waits for the disk.
     package func endHealing() {

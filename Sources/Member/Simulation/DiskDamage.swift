@@ -67,7 +67,7 @@ struct DiskDamage {
         if member.running != nil { member.cluster.startLater(member) }
         let flushed = member.flushedIndex
         // A write that the kill interrupts is not marked as synced, and may be lost unnoticed.
-        let isWriting = member.running?.journal.next != nil
+        let isWriting = member.running?.journal?.next != nil
         member.die(chance.pick([.stopped, .killed] + (part == .logZeroed ? [] : [.powerless])))
         // Without an entry in the database, a lost log would leave no trace.
         guard flushed > LogIndex(0) else { return }

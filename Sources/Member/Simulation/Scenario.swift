@@ -92,8 +92,8 @@ struct Scenario {
     var lasting: LastingScenario?
     var liveness: LivenessScenario?
     var isDrill = false
-    /// Whether values have to stand in the files as they were written, so that a checker finds them there.
-    var isSearchable = false
+    /// Draws --storage-compression in place of `seed`, which all drills share.
+    var compressionSeed: UInt64?
     /// Whether `Ageing` takes the place of the faults.
     var isOld = false
 

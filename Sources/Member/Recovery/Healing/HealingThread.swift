@@ -21,6 +21,17 @@ package final class HealingThread: Sendable {
         case log(reason: String, Promises?)
         /// What a healing member has kept is not the state of its cluster.
         case state(reason: String)
+
+        /// Makes the next start heal it. The member must not promise anything more until then.
+        package func mark(in directory: DataDirectory, of identity: LogMetadata, on disk: any Disk)
+            throws(BootError)
+        {
+            switch self {
+            case .log(_, let promises):
+                try PromiseFile.markLog(in: directory, of: identity, promises: promises, on: disk)
+            case .state: try PromiseFile.markState(in: directory, of: identity, on: disk)
+            }
+        }
     }
 
     private let directory: DataDirectory
@@ -102,15 +113,13 @@ package final class HealingThread: Sendable {
     private func heal(_ damage: Damage) -> Never {
         switch damage {
         case .state(let reason):
-            mark(reason) { try PromiseFile.markState(in: directory, of: identity, on: SystemDisk()) }
+            mark(damage, reason)
             restart(
                 "the data is not that of the cluster; the member starts again to get all from the others",
                 ["path": "\(directory.database)", "error": "\(reason)"])
             fatal("\(reason). Start the member again, which gets all from the others")
-        case .log(let reason, let promises):
-            mark(reason) {
-                try PromiseFile.markLog(in: directory, of: identity, promises: promises, on: SystemDisk())
-            }
+        case .log(let reason, _):
+            mark(damage, reason)
             restart(
                 "the log is damaged; the member starts again to heal from the others",
                 ["path": "\(directory.wal)", "error": "\(reason)"])
@@ -118,8 +127,10 @@ package final class HealingThread: Sendable {
         }
     }
 
-    private func mark(_ reason: String, _ write: () throws -> Void) {
-        do { try write() } catch { fatal("\(reason). The member cannot heal: \(error)") }
+    private func mark(_ damage: Damage, _ reason: String) {
+        do { try damage.mark(in: directory, of: identity, on: SystemDisk()) } catch {
+            fatal("\(reason). The member cannot heal: \(error)")
+        }
     }
 
     /// Returns only if that is forbidden, or the program is no longer in its place.

@@ -42,7 +42,11 @@ package struct FlushDriver: ~Copyable {
             flusher, backlogs: links.backlogs, demand: links.switchboard.flushDemand,
             slicePause: links.settings.compactionPause)
         self.links = links
+        environment.removeSavedIndex()
     }
+
+    /// True when `stop` has arrived, and everything that was applied is in the database.
+    package var hasEnded: Bool { isStopping && !worker.owesFlush }
 
     /// The pacer's time of the next turn; nil if that is only when the doorbell rings.
     package mutating func due() -> Duration? { retryDue ?? worker.due() }
@@ -53,14 +57,14 @@ package struct FlushDriver: ~Copyable {
         if let retryDue, now < retryDue, !isStopping { return nil }
         let report = step()
         if retryDue == nil, isStopping || worker.mayDefragment { defragment() }
+        if hasEnded { keyspace.saveIndex() }
         return report
     }
 
-    /// The flush thread. It runs until `stop` arrives. Everything that was applied is then in the database.
+    /// The flush thread. It runs until the driver `hasEnded`.
     package consuming func run() {
-        environment.removeSavedIndex()
         var readersCheckDue = now
-        while !isStopping || worker.owesFlush {
+        while !hasEnded {
             let due = due()
             switchboard.flushBell.wait(timeout: due.map { $0 - now })
             if now >= readersCheckDue {
@@ -69,7 +73,6 @@ package struct FlushDriver: ~Copyable {
             }
             _ = turn()
         }
-        keyspace.saveIndex()
     }
 
     private mutating func takeInputs() {

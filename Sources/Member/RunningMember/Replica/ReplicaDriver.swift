@@ -21,7 +21,7 @@ package struct ReplicaDriver: ~Copyable {
         switchboard = links.switchboard
     }
 
-    package mutating func begin() {
+    mutating func begin() {
         do throws(MemberFailure) { try worker.begin(at: switchboard.surroundings.now(), into: &outbox) } catch
         {
             return switchboard.surroundings.fail(error)
@@ -68,7 +68,6 @@ package struct ReplicaDriver: ~Copyable {
     /// The replica thread. It makes a turn whenever its doorbell rings and at every tick, until `stop`
     /// arrives.
     package static func run(_ shared: SharedWorker<Self>, bell: Doorbell, tickInterval: Duration) {
-        shared.work { $0.begin() }
         var nextTick = MonotonicTime.now() + tickInterval
         var isStopping = false
         while !isStopping {

@@ -3,58 +3,32 @@ import Journal
 import Raft
 import Recovery
 import RunningMember
-import Store
 import Telemetry
 
-/// Ends the process when a worker fails, and tells the operator what to do. A member whose log has failed it
-/// heals instead, where it can.
+/// Ends the process when a worker fails, as the `FailurePolicy` says: it heals, or tells the operator what to
+/// do.
 struct FailureEnd: Sendable {
-    private let membership: Membership
-    private let directory: DataDirectory
+    private let policy: FailurePolicy
+    private let localID: MemberID
     private let fatal: FatalError
     /// Says how to replace this member.
     private let replacement: Replacement
     private let healing: HealingThread?
-    /// False after a start with an empty data directory, which may be a mistake in the flags.
-    private let hadLog: Bool
 
     init(
-        _ start: Node.Start, in directory: DataDirectory, _ membership: Membership,
-        _ configuration: ServerConfiguration,
+        _ policy: FailurePolicy, of localID: MemberID, _ configuration: ServerConfiguration,
         _ fatal: FatalError, _ healing: HealingThread?
     ) {
-        self.membership = membership
-        (self.directory, self.fatal) = (directory, fatal)
-        replacement = Replacement(of: membership.localID, configuration)
-        self.healing = configuration.mayHeal ? healing : nil
-        hadLog = if case .restart = start { true } else { false }
+        (self.policy, self.localID, self.fatal, self.healing) = (policy, localID, fatal, healing)
+        replacement = Replacement(of: localID, configuration)
     }
 
-    private var localID: MemberID { membership.localID }
-
     func callAsFunction(_ failure: MemberFailure) -> Never {
-        switch failure {
-        case .logLost(let loss) where loss.contradicted != nil:
-            // A member that is whole may have the only copy of writes, so its operator decides.
-            if let healing, directory.hasKeptState(on: SystemDisk()) {
-                healing.found(.state(reason: proof(of: loss)))
-            }
-        case .logLost(let loss) where hadLog && membership.members.canSpare(localID):
-            healing?.found(.log(reason: proof(of: loss), nil))
-        case .logDamaged(let reason, let promises): healing?.found(.log(reason: reason, promises))
-        default: break
-        }
+        if case .heal(let damage) = policy.consequence(of: failure) { healing?.found(damage) }
         fatal(text(of: failure))
     }
 
-    private func proof(of loss: LogLoss) -> String {
-        if let index = loss.contradicted {
-            return "member \(localID.hex) has committed another entry at index \(index.rawValue) than the "
-                + "leader \(loss.leader.hex) has"
-        }
-        return "member \(localID.hex) has acknowledged entries up to index \(loss.acknowledged.rawValue) to "
-            + "the leader \(loss.leader.hex), but its log ends at \(loss.last.rawValue)"
-    }
+    private func proof(of loss: LogLoss) -> String { loss.proof(at: localID) }
 
     private func reason(_ error: JournalError) -> String {
         if case .disk(let failure) = error { Space.describe(failure) } else { "\(error)" }

@@ -18,12 +18,7 @@ import Supervision
 import Synchronization
 import Telemetry
 
-/// Starts and stops the threads of one member, and gives each of them the parts that it uses.
-///
-/// Starting order: the event loops, which take no client yet; the threads for peers, journal, apply, flush,
-/// snapshot, maintenance and passwords; the replica, which takes part in elections. Stopping order: first the
-/// leadership is given away. Then the event loops end, so that no more requests arrive; then replica,
-/// snapshot and peers; then the journal; last apply and flush, so that everything applied is in the database.
+/// Makes the parts of one member, and runs its threads in the order of the `MemberAssembly`.
 final class Member: Sendable {
     let store: MemberStore
     let links: MemberLinks
@@ -38,12 +33,14 @@ final class Member: Sendable {
     private let healing: HealingThread?
     let security: MemberSecurity
     private let tokenKeys: TokenKeys?
-    private let endOfRenewal: Renewal.StopSignal
-    private let scrubber: ScrubThread
+    let endOfRenewal: Renewal.StopSignal
+    let scrubber: ScrubThread
     private let proof: BootstrapProof?
     private let rootPassword: RootPassword?
-    private let threads = MemberThreads()
-    private let archive: ArchiveLink?
+    let threads = MemberThreads()
+    let archive: ArchiveLink?
+    /// Set between `start` and `stop`.
+    private let running = Mutex<KernelRunner?>(nil)
 
     /// Takes over the state that `Booter` has read. Starts no thread but those of the archive.
     init(
@@ -73,15 +70,15 @@ final class Member: Sendable {
         store = try MemberStore(
             booted.keyspace, booted.state, localID: booted.metadata.memberID,
             clusterID: booted.metadata.clusterID, minimumTTL: minimumTTL, tokens: tokens)
-        let fail = FailureEnd(
-            booted.start, in: directory, store.membership, configuration, log.fatal, healing)
         let disk = SystemDisk(pacer: pacer, sparesCache: true)
+        let volume = Volume(directory, on: disk, configuration.volumeLimits, logger: log.logger)
+        let policy = FailurePolicy(
+            after: booted.start, store.membership, on: volume, mayHeal: configuration.mayHeal)
+        let fail = FailureEnd(policy, of: booted.metadata.memberID, configuration, log.fatal, healing)
         links = try MemberLinks(
             configuration.settings(
                 of: booted.metadata.memberID, loopCount: loopCount, lastSnapshot: booted.lastSnapshot), store,
-            on: Volume(directory, on: disk, configuration.volumeLimits, logger: log.logger),
-            isHealing: booted.isHealing,
-            pacer: pacer,
+            on: volume, isHealing: booted.isHealing, pacer: pacer,
             boot: RequestIDs.Boot(member: booted.metadata.memberID, microseconds: WallTime.microseconds()),
             in: Surroundings(
                 now: { .now() },
@@ -122,59 +119,18 @@ final class Member: Sendable {
     func start(_ booted: consuming Boot, budget: ConnectionBudget, published: @escaping @Sendable () -> Void)
         throws
     {
-        let links = links
-        try startPeers(booted, budget: budget, published: published)
-        try startWorkers(booted)
-        let workers = links.connect(
-            try Replica(links.settings.replica, start: booted.start), applyDriver(booted.state))
-        let log = OwnershipTransfer(booted.intoLog())
-        try threads.start("journal") { [archive] in
-            var driver = JournalDriver(log.take(), links) { archive?.claims ?? [] }
-            driver.run()
-        }
-        try threads.start("apply") { ApplyDriver.run(workers.apply, links.switchboard, links.backlogs) }
-        try threads.start("scrub") { [scrubber] in scrubber.run() }
-        try threads.start("replica") {
-            ReplicaDriver.run(
-                workers.replica, bell: links.switchboard.replicaBell,
-                tickInterval: links.settings.heartbeatInterval)
-        }
-        try startRenewal()
-        if let tracer = telemetry.tracer { try threads.start("traces") { tracer.export(links.logger) } }
-    }
-
-    /// Starts the threads that work beside the path of a write.
-    private func startWorkers(_ booted: borrowing Boot) throws {
-        let (links, environment) = (links, booted.environment)
-        try threads.start("catch-up") { [metadata = booted.metadata] in
-            var driver = CatchUpDriver(metadata, links)
-            driver.run()
-        }
-        try threads.start("flush") { FlushDriver(links).run() }
-        let free = (environment.sizeOnDisk - environment.defragmentedSize).bytes
+        let free = (booted.environment.sizeOnDisk - booted.environment.defragmentedSize).bytes
         let threshold = Int64(clamping: configuration.storage.bootstrapDefragThresholdMegabytes)
         if threshold > 0, free >> 20 >= threshold {
             // No call waits for the request id 0.
             links.switchboard.deliver(.defragment(id: 0), to: links.switchboard.flush)
         }
-        let (newest, foundation) = (booted.newestFile, booted.foundation)
-        let snapshots = SnapshotDirectory(
-            directory.snapshots,
-            disk: MeasuringDisk(snapshots: links.metrics.snapshots, over: links.volume.disk))
-        try threads.start("snapshot") { [directoryWatch] in
-            SnapshotDriver(links, into: snapshots, newest: newest, foundation: foundation) {
-                directoryWatch.lostFolder != nil
-            }.run()
-        }
-        try threads.start("maintenance") {
-            var thread = MaintenanceThread(links)
-            thread.run()
-        }
-        for (name, queue) in links.switchboard.pools {
-            for index in queue.bells.indices {
-                try threads.start("\(name)-\(index)") { queue.run(index, links.switchboard) }
-            }
-        }
+        let runPeers = peersThread(booted, budget: budget, published: published)
+        let apply = applyDriver(booted.state)
+        let assembly = try MemberAssembly(booted, links, apply: apply)
+        let runner = KernelRunner(member: self, assembly: assembly, runPeers: runPeers)
+        running.withLock { $0 = runner }
+        try assembly.start(on: runner)
     }
 
     private func applyDriver(_ state: StoredState) -> sending ApplyDriver {
@@ -189,7 +145,7 @@ final class Member: Sendable {
             observer: ApplyLog(status: links.status, metrics: metrics, log: log, archive: archive))
     }
 
-    private func startRenewal() throws {
+    func startRenewal() throws {
         let renewal = Renewal(
             security, tokens: tokenKeys, stop: endOfRenewal, metrics: telemetry.metrics,
             logger: telemetry.logger)
@@ -213,10 +169,10 @@ final class Member: Sendable {
         return HealingStart.isCovered(localID, through: index, among: members, reports)
     }
 
-    /// Starts the thread that serves the peer port, and drives the supervisor.
-    private func startPeers(
+    /// Returns the body of the thread that serves the peer port, and drives the supervisor.
+    private func peersThread(
         _ booted: borrowing Boot, budget: ConnectionBudget, published: @escaping @Sendable () -> Void
-    ) throws {
+    ) -> @Sendable () -> Void {
         if configuration.mayHeal { healing?.isCovered.set { [self] in isCovered } }
         let isBootstrapped = if case .bootstrap = booted.start { true } else { false }
         let supervision = DaemonSupervision.Start(
@@ -227,7 +183,7 @@ final class Member: Sendable {
         }
         let founders = booted.founders.map { PeerAddress(id: $0.id, urls: $0.peerURLs) }
         let forcedOut = booted.forcedOut
-        try threads.start("peers") { [self] in
+        return { [self] in
             do {
                 try PeersThread(
                     configuration: configuration, telemetry: telemetry, security: security,
@@ -259,40 +215,7 @@ final class Member: Sendable {
     /// Lets requests in flight finish, writes everything to the disk, and joins all threads.
     func stop() {
         handLeadershipOn()
-        links.switchboard.tellLoops(.drain)
-        for index in 0..<loopCount { threads.join("loop-\(index)") }
-        // A connection that has outlasted its loop still refers to the sockets, so they are closed here.
-        for port in sockets.client + sockets.web + sockets.metrics { port.socket.close() }
-        telemetry.tracer?.stop()
-        links.switchboard.deliver(.stop, to: links.switchboard.replica)
-        links.switchboard.deliver(.stop, to: links.switchboard.maintenance)
-        links.switchboard.deliver(.stop, to: links.switchboard.snapshot)
-        endOfRenewal.send()
-        scrubber.stop()
-        paging.stop()
-        for pool in links.switchboard.pools { pool.queue.stop() }
-        for name in ["replica", "maintenance", "scrub", "paging", "snapshot", "renewal"] {
-            threads.join(name)
-        }
-        links.switchboard.deliver(.stop, to: links.switchboard.peers)
-        threads.join("peers")
-        for port in sockets.peer { port.socket.close() }
-        threads.join("ready")
-        links.switchboard.deliver(.stop, to: links.switchboard.catchUp)
-        threads.join("catch-up")
-        for (name, queue) in links.switchboard.pools {
-            for index in queue.bells.indices { threads.join("\(name)-\(index)") }
-        }
-        links.switchboard.deliver(.stop, to: links.switchboard.journal)
-        threads.join("journal")
-        links.status.walClosed()
-        links.backlogs.lift()
-        links.switchboard.deliver(.stop, to: links.switchboard.apply)
-        threads.join("apply")
-        links.switchboard.deliver(.stop, to: links.switchboard.flush)
-        threads.join("flush")
-        archive?.stop()
-        threads.join("archive-base")
+        running.withLock { $0.take() }?.stop()
         telemetry.audit?.flush()
         threads.join("traces")
     }

@@ -1,4 +1,5 @@
 import Net
+import RunningMember
 import Synchronization
 
 /// The running threads of a member, by their names.

@@ -6,11 +6,14 @@ import Wire
 
 /// Follows answered writes through a `DamageDrill`.
 ///
-/// Each write has a value of its own, which is looked for in the raw bytes of all files, whatever their names
-/// and however damaged they are. So the checker knows nothing of what a start makes of a directory.
+/// Each write has a tag of its own, which is looked for in the raw bytes of all files, whatever their names
+/// and however damaged they are. So the checker knows nothing of what a start makes of a directory. Noise
+/// surrounds the tag, so that LZ4 leaves it as it is when it compresses the rest of the value.
 struct LastCopyChecker {
-    /// Every value begins with it.
-    static let tag = Array("answered:".utf8)
+    /// A tag is the key times the first of these, so the second gives the key back.
+    private static let factors: (UInt64, UInt64) = (0x9e37_79b9_7f4a_7c15, 0xf1de_83e1_9937_733d)
+    /// The overwritten key has many values. Their tags are those of other keys, with this added.
+    private static let overwrittenTags = 1 << 20
 
     private let referee: Referee
     private let overwrittenKey: Int
@@ -18,8 +21,8 @@ struct LastCopyChecker {
     /// The keys that were written once, and whose Puts were answered.
     private var keys: Set<Int> = []
     private var lastRevision: Int64 = 0
-    /// A value that a later write has replaced.
-    private(set) var overwrittenValue: [UInt8] = []
+    /// The tag of a value that a later write has replaced.
+    private(set) var overwrittenTag: [UInt8] = []
 
     init(_ referee: Referee, firstKey: Int) {
         (self.referee, overwrittenKey, nextKey) = (referee, firstKey, firstKey + 1)
@@ -27,37 +30,49 @@ struct LastCopyChecker {
 
     /// Two Puts of one key, and some of new keys.
     mutating func drawPuts() -> [Operation.Put] {
-        let padding = [UInt8](repeating: UInt8(ascii: "."), count: 200)
-        let fresh = (nextKey..<nextKey + 3).map {
-            Operation.Put(key: $0, value: Self.tag + "\($0)".utf8 + padding)
-        }
-        let again = ["old", "new"].map {
-            Operation.Put(key: overwrittenKey, value: Array("\($0) \(nextKey).".utf8))
+        let fresh = (nextKey..<nextKey + 3).map { Operation.Put(key: $0, value: Self.value(tagged: $0)) }
+        let again = [Self.value(tagged: Self.overwrittenTags + nextKey), Array("new \(nextKey).".utf8)].map {
+            Operation.Put(key: overwrittenKey, value: $0)
         }
         nextKey += fresh.count
         return again + fresh
+    }
+
+    private static func value(tagged number: Int) -> [UInt8] {
+        var chance = Chance(seed: UInt64(number))
+        let noise = (0..<120).map { _ in UInt8(chance.below(256)) }
+        return noise[..<60] + tag(number) + noise[60...] + repeatElement(UInt8(ascii: "."), count: 150)
+    }
+
+    private static func tag(_ number: Int) -> [UInt8] {
+        stride(from: 56, through: 0, by: -8).map {
+            UInt8(truncatingIfNeeded: (UInt64(number) &* factors.0) >> $0)
+        }
+    }
+
+    /// The keys of the answered writes whose tags are in these bytes, each with the offset of its tag.
+    func tags(in bytes: [UInt8]) -> [(key: Int, offset: Int)] {
+        var (found, window): ([(key: Int, offset: Int)], UInt64) = ([], 0)
+        for (offset, byte) in bytes.enumerated() {
+            window = window << 8 | UInt64(byte)
+            let number = window &* Self.factors.1
+            guard number > 0, number < nextKey, keys.contains(Int(number)) else { continue }
+            found.append((Int(number), offset - 7))
+        }
+        return found
     }
 
     /// The Puts have got the revisions up to this one.
     mutating func answered(_ puts: [Operation.Put], through revision: Int64) {
         let first = revision - Int64(puts.count) + 1
         referee.expect(first > lastRevision, "revision \(first) is given out again")
-        (lastRevision, overwrittenValue) = (revision, puts[0].value)
+        (lastRevision, overwrittenTag) = (revision, Self.tag(Self.overwrittenTags + puts[2].key))
         keys.formUnion(puts.map(\.key).filter { $0 != overwrittenKey })
     }
 
     func writesInFiles(of machines: [Member]) throws -> Set<Int> {
         var found = Set<Int>()
-        func search(_ bytes: [UInt8]) {
-            for place in bytes.indices
-            where bytes[place] == Self.tag[0] && bytes[place...].starts(with: Self.tag) {
-                let rest = bytes[(place + Self.tag.count)...]
-                guard let end = rest.prefix(8).firstIndex(of: UInt8(ascii: ".")),
-                    let key = Int(String(decoding: rest[..<end], as: UTF8.self))
-                else { continue }
-                found.insert(key)
-            }
-        }
+        func search(_ bytes: [UInt8]) { found.formUnion(tags(in: bytes).map(\.key)) }
         for member in machines {
             for path in SystemDisk().tree(parent(of: member.directory.database)) {
                 search(try SystemDisk().content(of: path))
@@ -68,7 +83,7 @@ struct LastCopyChecker {
                 while (try? reader.next()) == true { reader.withRecord { search($1.copied()) } }
             }
         }
-        return found.intersection(keys)
+        return found
     }
 
     func checkThatFiles(of machines: [Member], keep before: Set<Int>) throws {

@@ -30,7 +30,7 @@ final class DamageDrill {
 
     init(seed: UInt64, trace: Trace) throws {
         var (scenario, chance) = (Scenario.drill, Chance(seed: seed))
-        (scenario.isSearchable, scenario.snapshotCounts, scenario.segmentSize) = (true, [6], 2 << 10)
+        (scenario.compressionSeed, scenario.snapshotCounts, scenario.segmentSize) = (seed, [6], 2 << 10)
         (scenario.walsMax, scenario.snapshotsMax) = (chance.pick([1, 1, 0]), chance.pick([1, 2]))
         scenario.flushInterval = chance.pick([20_000, 5_000_000])
         (self.chance, drill) = (chance, try Drill(.new, scenario, trace: trace))
@@ -86,7 +86,7 @@ final class DamageDrill {
         // The others are lost for good.
         if isForced { try drill.machines.filter { $0 !== member }.forEach(drill.wipe) }
         switch harm {
-        case .value: try flip(checker.overwrittenValue, of: member)
+        case .value: try flip(checker.overwrittenTag, of: member)
         case .structure: try flip(Array("members_removed".utf8), of: member)
         case .endOfWAL: cutWAL(of: member)
         }
@@ -116,8 +116,8 @@ final class DamageDrill {
         let segments = member.disk.files(in: member.directory.wal).filter { $0.hasSuffix(".wal") }
         guard let last = segments.last else { return }
         member.disk.damage(member.directory.wal + "/" + last) { bytes in
-            guard let place = bytes.ranges(of: LastCopyChecker.tag).last else { return }
-            bytes.removeLast(bytes.count - place.lowerBound)
+            guard let place = checker.tags(in: bytes).last else { return }
+            bytes.removeLast(bytes.count - place.offset)
         }
     }
 

@@ -36,7 +36,7 @@ extension Member {
             let running = try Running(self, booted, settings)
             self.running = running
             writeArchive(running)
-            begin(running)
+            try begin(running)
             return true
         } catch BootError.disk(let error) where disk.hasFailed {
             cluster.note("member \(place) fails to start: \(error)")
@@ -99,8 +99,9 @@ extension Member {
 
     /// --storage-compression, which is drawn for each member and each start.
     private var isCompressing: Bool {
-        var chance = Chance(seed: cluster.scenario.seed &* 1_000_003 &+ UInt64(boots << 8 | place))
-        return chance.happens(800) && !cluster.scenario.isSearchable
+        let seed = cluster.scenario.compressionSeed ?? cluster.scenario.seed
+        var chance = Chance(seed: seed &* 1_000_003 &+ UInt64(boots << 8 | place))
+        return chance.happens(800)
     }
 
     private func settings(lastSnapshot: LogIndex) -> MemberSettings {
@@ -135,16 +136,15 @@ extension Member {
         }
     }
 
-    private func begin(_ running: Running) {
+    private func begin(_ running: Running) throws {
         let boot = running.boot
         tokensLost = cluster.now
         compare(running)
         if let verdict = StartChecker.verdict(on: self, running) { cluster.referee.fail(verdict) }
         chooseProgram(running)
         watchVolume(running)
-        planFlush(running)
         plan(.tick(boot), in: chance.between(0, tickInterval))
-        running.workers.replica.work { $0.begin() }
+        try running.assembly.start(on: SimulatedRunner(member: self, running: running))
         observe(running)
     }
 }

@@ -8,7 +8,8 @@ import RunningMember
 extension Member {
     /// Plans the next turn, for the mail or for what is due.
     func planFlush(_ running: Running) {
-        guard let due = running.switchboard.flush.isEmpty ? running.flush.due() : .zero else { return }
+        running.enterFlushThread()
+        guard let due = running.switchboard.flush.isEmpty ? running.flush?.due() : .zero else { return }
         let moment = max(Moment(due.delay), running.flushEnds, cluster.now) + 1
         guard moment < running.nextFlush ?? Moment(.max) else { return }
         running.nextFlush = moment
@@ -22,12 +23,13 @@ extension Member {
     }
 
     func stepFlush(_ running: Running) {
+        running.enterFlushThread()
         running.nextFlush = nil
         if running.loop.records.drawsDefragmentation() {
             cluster.count(.databaseIsDefragmented)
             running.switchboard.deliver(.defragment(id: 0), to: running.switchboard.flush)
         }
-        if let report = running.flush.turn() {
+        if let report = running.flush?.turn() {
             let time = UInt64(cluster.lasting?.flushTime(of: report.bytes, at: self) ?? report.bytes / 2)
             running.flushEnds = max(running.flushEnds, cluster.now) + time + cluster.scenario.syncTime
             checkCompaction(after: report, running)

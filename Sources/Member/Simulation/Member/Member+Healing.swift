@@ -14,8 +14,6 @@ extension Member {
     /// How far its directory is, as `etcdutl` tells an operator.
     var holding: Holding? { try? recovery.survey().holding }
 
-    var hasKeptState: Bool { directory.hasKeptState(on: disk) }
-
     /// An index that the database has; 0 while the member is down.
     var flushedIndex: LogIndex {
         guard let environment = running?.keyspace.environment else { return LogIndex(0) }
@@ -45,25 +43,14 @@ extension Member {
         return .granted(granted)
     }
 
-    /// The replica worker has stopped, because the log is damaged.
-    func healLog(keeping promises: Promises?) {
+    /// Does what the daemon's `HealingThread` does.
+    func heal(_ damage: HealingThread.Damage) {
         die(.killed)
-        isHealing = true
-        do { try PromiseFile.markLog(in: directory, of: identity, promises: promises, on: disk) } catch {
-            cluster.referee.fail("member \(place) cannot be marked: \(error)")
+        switch damage {
+        case .log: isHealing = true
+        case .state: cluster.note("member \(place) gives its state up")
         }
-        cluster.startLater(self)
-    }
-
-    /// The state is not that of the cluster. A member that heals gives it up; any other asks its operator.
-    func leaveHistory() {
-        die(.killed)
-        guard hasKeptState else {
-            lastAdvice = .forceOrGiveUp
-            return refuse("it has another history")
-        }
-        cluster.note("member \(place) gives its state up")
-        do { try PromiseFile.markState(in: directory, of: identity, on: disk) } catch {
+        do { try damage.mark(in: directory, of: identity, on: disk) } catch {
             cluster.referee.fail("member \(place) cannot be marked: \(error)")
         }
         cluster.startLater(self)

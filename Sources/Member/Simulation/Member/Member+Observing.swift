@@ -26,7 +26,7 @@ extension Member {
                 let lease = cluster.referee.proposedExpiry(entry.tag, entry.data)
                 let delay = cluster.tormentor.delayOfExpiry(lease, at: self, in: cluster)
                 plan(.expire(running.boot, term, entry), in: delay)
-            case .failure(let failure): end(for: failure)
+            case .failure(let failure): end(for: failure, running)
             }
         }
         // Only now the referee knows all entries that the state has.

@@ -59,7 +59,8 @@ extension Member {
             // There is some time to tell the others that the entries are committed.
             if running.membership.isRemoved(id) { plan(.leave(running.boot), in: 1_000_000) }
         case .askLeader(let id, .keepAlive(let lease)): running.loop.forward(id, lease: lease)
-        case .askLeader, .stop: fatalError("No simulated client has a call that needs \(input).")
+        case .stop: break
+        case .askLeader: fatalError("No simulated client has a call that needs \(input).")
         }
     }
 

@@ -24,10 +24,14 @@ extension Member {
         if let running { observe(running) }
         guard let running else { return }
         running.recorder.isEnding = true
-        if death == .stopped { settle(running) }
+        if death == .stopped {
+            // If the log cannot be written or closed, the member ends there, as by a crash.
+            try? running.assembly.stop(on: SimulatedRunner(member: self, running: running))
+            observe(running)
+        }
         (self.running, lastHistory) = (nil, running.membership.history)
         cluster.note("member \(place) goes down: \(death)")
-        if running.journal.next != nil, chance.happens(700) {
+        if running.journal?.next != nil, chance.happens(700) {
             // The write stops at one of its steps, or is finished.
             if chance.happens(700) { disk.arm(.crash(step: disk.steps + chance.below(4))) }
             try? write(running)
@@ -36,19 +40,39 @@ extension Member {
         running.loop.end()
     }
 
-    /// The daemon ends itself, because it is unknown what is on its disk. Any other failure is a bug: no disk
-    /// of a run loses data unnoticed.
-    func end(for failure: MemberFailure) {
-        if case .logDamaged(_, let promises) = failure { return healLog(keeping: promises) }
-        if case .logLost(let loss) = failure, loss.contradicted != nil, isSuspect { return leaveHistory() }
-        if case .logLost = failure, wasDamaged { return healLog(keeping: nil) }
-        guard case .logNotWritten = failure else {
-            return cluster.referee.fail("member \(place): \(failure)")
+    /// Does what the daemon's `FailurePolicy` says, if the run has given the failure a cause. Any other is a
+    /// bug: no disk of a run loses data unnoticed.
+    func end(for failure: MemberFailure, _ running: Running) {
+        guard hasCause(failure) else { return cluster.referee.fail("member \(place): \(failure)") }
+        switch running.failurePolicy.consequence(of: failure) {
+        case .heal(let damage): heal(damage)
+        case .exit: exit(for: failure)
         }
-        cluster.note("member \(place) stops: its log cannot be written")
-        judgeFullVolume()
-        die(.powerless)
-        cluster.startLater(self)
+    }
+
+    private func hasCause(_ failure: MemberFailure) -> Bool {
+        switch failure {
+        case .logDamaged, .logNotWritten: true
+        case .logLost(let loss): wasDamaged || loss.contradicted != nil && isSuspect
+        default: false
+        }
+    }
+
+    /// systemd starts it again, unless its operator has to decide.
+    private func exit(for failure: MemberFailure) {
+        cluster.note("member \(place) exits: \(failure)")
+        if case .logNotWritten = failure {
+            judgeFullVolume()
+            // It is unknown what is on the disk.
+            die(.powerless)
+        } else {
+            die(.killed)
+        }
+        guard case .logLost(let loss) = failure, loss.contradicted != nil else {
+            return cluster.startLater(self)
+        }
+        lastAdvice = .forceOrGiveUp
+        refuse("it has another history")
     }
 
     /// Takes the member down and removes its database, if its log has everything since a sound snapshot.
@@ -68,27 +92,5 @@ extension Member {
         guard wasDamaged else { return true }
         var reader = try? SnapshotReader(path: snapshots.path(of: id), disk: disk)
         return (try? reader?.verify()) != nil
-    }
-
-    /// Finishes the work of each thread, from the first one to the last, as the daemon does.
-    private func settle(_ running: Running) {
-        // If the log cannot be written or closed, it is left as by a crash.
-        try? closeWAL(running)
-        wakePeers(running)
-        running.workers.apply.work { $0.turn() }
-        observe(running)
-        flush(running)
-        try? running.archive?.timeline.save()
-    }
-
-    private func closeWAL(_ running: Running) throws(MemberFailure) {
-        tell(ReplicaInput.stop, running)
-        running.workers.replica.work { $0.turn(tickLate: nil) }
-        observe(running)
-        running.switchboard.deliver(.stop, to: running.switchboard.journal)
-        while running.journal.next != nil { try write(running) }
-        running.journal.takeMail()
-        while running.journal.next != nil { try write(running) }
-        running.status.walClosed()
     }
 }

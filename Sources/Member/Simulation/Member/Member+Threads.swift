@@ -30,7 +30,7 @@ extension Member {
         }
     }
 
-    private func delayOfWaking(_ thread: SimulatedThread) -> UInt64 {
+    func delayOfWaking(_ thread: SimulatedThread) -> UInt64 {
         let scenario = cluster.scenario
         return switch thread {
         case .replica: chance.skewed(0, scenario.turnTime)
@@ -51,7 +51,8 @@ extension Member {
         switch thread {
         case .replica: running.workers.replica.work { $0.turn(tickLate: nil) }
         case .journal:
-            running.journal.takeMail()
+            running.enterJournalThread()
+            running.journal?.takeMail()
             return goOnWriting(running)
         case .catchUp: running.catchUp.turn(wasIdle: chance.happens(20))
         case .apply: guard apply(running) else { return }
@@ -97,22 +98,22 @@ extension Member {
     }
 
     private func goOnWriting(_ running: Running) {
-        if running.journal.next == nil { return letSleep(.journal, running) }
+        if running.journal?.next == nil { return letSleep(.journal, running) }
         plan(.written(running.boot), in: syncTime())
     }
 
     /// The disk has finished: the write is durable, or the member stops.
     func finishWrite(_ running: Running) {
         if let end = endOfHang(.disk) { return cluster.queue.add(.written(running.boot), at: end) }
-        do { try write(running) } catch { return end(for: error) }
+        do { try write(running) } catch { return end(for: error, running) }
         goOnWriting(running)
     }
 
     /// Lets the journal worker do its next piece of work.
     func write(_ running: Running) throws(MemberFailure) {
-        let input = running.journal.next
+        let input = running.journal?.next
         if case .snapshot(let checkpoint) = input { judge(checkpoint: checkpoint.id.index, running) }
-        try running.journal.step()
+        try running.journal?.step()
         guard case .write(let write) = input else { return }
         running.synced = write.entries.last?.index ?? write.snapshot?.id.index ?? running.synced
     }

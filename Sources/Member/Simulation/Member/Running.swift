@@ -20,7 +20,8 @@ import Transfer
 final class Running {
     let boot: BootID
     let links: MemberLinks
-    let workers: GuestTurns.Workers
+    let assembly: MemberAssembly
+    let failurePolicy: FailurePolicy
     let recorder: Recorder
     /// The doorbell of each `SimulatedThread`, and whether that runs or waits for a processor.
     let bells: [Doorbell]
@@ -44,16 +45,17 @@ final class Running {
     var probedTerm: Term?
     var hasAbandoned = false
 
-    var journal: JournalDriver
+    /// Like the other drivers, it is made when its thread first runs.
+    var journal: JournalDriver?
     /// The last entry that the journal worker has synced; nil before its first.
     var synced: LogIndex?
-    var catchUp: CatchUpDriver
+    lazy var catchUp = assembly.makeCatchUpDriver()
 
     let machine: StateMachine
     var isApplyPaused = false
     var appliesSinceCompared = 0
 
-    var flush: FlushDriver
+    var flush: FlushDriver?
     /// The next turn of that driver. Turns that it has overtaken are left out.
     var nextFlush: Moment?
     /// Until then the disk is busy with the last flush.
@@ -62,7 +64,7 @@ final class Running {
     /// The last flushes in which a compaction could have gone on, and has not.
     var idleFlushCount = 0
 
-    let snapshots: SnapshotDriver
+    lazy var snapshots = assembly.makeSnapshotDriver(into: recorder.member.snapshots) { false }
     /// True from the beginning of a snapshot file until it is written.
     var holdsImage = false
     /// The file that is written, and not finished.
@@ -88,7 +90,6 @@ final class Running {
     /// Puts the workers of `member` together from what its start has found.
     init(_ member: Member, _ booted: consuming Boot, _ settings: MemberSettings) throws {
         let (scenario, serving) = (member.cluster.scenario, member.cluster.serving)
-        let replica = try Replica(settings.replica, start: booted.start)
         let store = try MemberStore(
             booted.keyspace, booted.state, localID: member.id, clusterID: member.cluster.id,
             minimumTTL: scenario.minimumTTL, tokens: .simple(SimpleTokens(timeToLive: .seconds(86_400))))
@@ -101,7 +102,6 @@ final class Running {
             member: member.id, microseconds: member.clock(at: member.cluster.now),
             drawn: scenario.isOld ? RequestIDs.cycle - 10 : 0)
         ids = source.ids(loop: Switchboard.peersLoop)
-        beforeTurn = (replica.status, replica.configuration.voters)
         recorder = Recorder(member, SimulatedRecordCache(member, boot))
         let pacer = Pacer(scenario.pacing) { [clock = member.cluster.clock] in clock.now }
         member.disk.pace(by: pacer)
@@ -112,22 +112,27 @@ final class Running {
         bells = links.switchboard.simulatedBells
         machine = links.makeMachine(booted.state)
         if let size = serving.previousBytesMax { machine.previousBytesMax = size }
-        workers = recorder.connect(links, replica, Unshared(machine))
-        snapshots = SnapshotDriver(
-            links, into: member.snapshots, newest: booted.newestFile, foundation: booted.foundation
-        ) { false }
-        catchUp = CatchUpDriver(booted.metadata, links)
-        flush = FlushDriver(links)
+        failurePolicy = FailurePolicy(after: booted.start, store.membership, on: links.volume, mayHeal: true)
         archive = try member.makeArchive(machine, logged: booted.lastLogged, pacer: pacer)
         archive?.timeline.followWAL { [status = links.status] in status.durableIndex }
-        journal = JournalDriver(booted.intoLog(), links) { [timeline = archive?.timeline] in
-            timeline?.claims ?? []
-        }
+        assembly = try recorder.assemble(booted, links, Unshared(machine))
+        let replica = assembly.workers.replica.work { $0.worker.replica }
+        beforeTurn = (replica.status, replica.configuration.voters)
         supervision = SimulatedSupervision(member, links)
         reader = store.keyspace.makeReader()
         loop = SimulatedLoop(recorder, boot, links)
     }
 
+    /// Has to be called before a turn of the journal thread.
+    func enterJournalThread() {
+        guard journal == nil else { return }
+        journal = assembly.makeJournalDriver { [timeline = archive?.timeline] in timeline?.claims ?? [] }
+    }
+
+    /// Has to be called before a turn of the flush thread.
+    func enterFlushThread() { if flush == nil { flush = assembly.makeFlushDriver() } }
+
+    var workers: GuestTurns.Workers { assembly.workers }
     var store: MemberStore { links.store }
     var status: MemberStatus { links.status }
     var switchboard: Switchboard { links.switchboard }
@@ -156,16 +161,18 @@ extension Recorder {
             logger: Member.logger, metrics: Member.metrics, witness: self)
     }
 
-    fileprivate func connect(_ links: MemberLinks, _ replica: Replica, _ machine: Unshared<StateMachine>)
-        -> GuestTurns.Workers
+    fileprivate func assemble(
+        _ booted: consuming Boot, _ links: MemberLinks, _ machine: Unshared<StateMachine>
+    )
+        throws -> MemberAssembly
     {
         links.switchboard.peersLoan.visit = { [self, peers = links.switchboard.peers] in
             var inputs: [PeersInput] = []
             peers.drainLeft(into: &inputs)
             steps += inputs.map { .tookByPeers($0) }
         }
-        return links.connect(
-            replica, ApplyDriver(machine.value, links, snapshots: member.snapshots, observer: self))
+        let apply = ApplyDriver(machine.value, links, snapshots: member.snapshots, observer: self)
+        return try MemberAssembly(booted, links, apply: apply)
     }
 }
 

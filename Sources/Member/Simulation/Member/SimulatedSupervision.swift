@@ -18,7 +18,8 @@ final class SimulatedSupervision: SupervisorHost {
     private var underWay: [() -> Bool] = []
     /// Since when the member waits without saying for whom.
     private var unexplainedSince: Moment?
-    private var leavesHistory = false
+    /// Set when the state has turned out not to be that of the cluster.
+    private var damage: HealingThread.Damage?
 
     init(_ member: Member, _ links: MemberLinks) { (self.member, self.links) = (member, links) }
 
@@ -47,15 +48,16 @@ final class SimulatedSupervision: SupervisorHost {
     /// Has to be called at every tick. The member may be down afterwards.
     func tick(_ running: Running) {
         for ends in exchange(&underWay, with: []) where !ends() { underWay.append(ends) }
-        if cluster.now >= tickDue, !leavesHistory {
+        if cluster.now >= tickDue, damage == nil {
             tickDue = cluster.now + driver.tick().delay
             judge(running)
         }
-        if leavesHistory { member.leaveHistory() }
+        if let damage { member.heal(damage) }
     }
 
     func complete(_ state: inout MemberState) {
         state.list = cluster.list
+        state.timeOfDay = (Int64(member.clock(at: cluster.now)) + member.timeError) / 1_000_000
         for other in links.store.membership.members where other.id != member.id {
             let peer = cluster.member(other.id).flatMap {
                 member.isConnected(to: $0) && $0.id == other.id ? $0 : nil
@@ -138,7 +140,7 @@ final class SimulatedSupervision: SupervisorHost {
 
     func discardState(reason: String) {
         cluster.note("member \(member.place): \(reason)")
-        leavesHistory = true
+        damage = .state(reason: reason)
     }
 
     /// No member is taken for diverged. Where the operator's incidents are the only faults, a member that

@@ -1,13 +1,13 @@
 import Synchronization
 
 /// Passes one value to the thread that will own it.
-final class OwnershipTransfer<Value: ~Copyable & Sendable>: Sendable {
+package final class OwnershipTransfer<Value: ~Copyable & Sendable>: Sendable {
     private let value: Mutex<Value?>
 
-    init(_ value: consuming Value) { self.value = Mutex(value) }
+    package init(_ value: consuming Value) { self.value = Mutex(value) }
 
     /// Returns the value. Has to be called once.
-    func take() -> Value {
+    package func take() -> Value {
         var taken: Value? = nil
         value.withLock { swap(&$0, &taken) }
         guard let taken = taken.take() else {
