@@ -248,7 +248,7 @@ def test_snapshots_and_segments_leave_the_cache():
         for number in range(20):
             client.kv("Put", PUT(key=b"%d" % number, value=os.urandom(100_000)))
         eventually(lambda: snapshots(server))
-        eventually(lambda: Metrics(server).so_far('etcd_disk_scrub_last_completed_timestamp_seconds{files="log"}'))
+        eventually(lambda: 'etcd_disk_scrub_last_completed_timestamp_seconds{files="log"}' in Metrics(server).values)
         eventually(lambda: cached_bytes(*snapshots(server), *segments(server)) < 100_000)
 
 
