@@ -74,21 +74,6 @@ def test_what_only_etcd_applies_is_found_in_an_idle_cluster(real, fault, what):
         assert to_replace(ours) == expected
 
 
-@BOTH
-@pytest.mark.slow
-def test_without_a_cause_etcd_is_compared_without_a_hash(real):
-    def count(name):
-        return float(re.search(rf"^{name} (.*)", other.get("/metrics")[1], re.MULTILINE)[1])
-
-    with mixed(real, *QUICK, size=2) as cluster:
-        ours, other = cluster.members
-        eventually(lambda: count("etcd_mvcc_hash_rev_duration_seconds_count") == 1)
-        checks = count("etcd_server_health_success")
-        eventually(lambda: count("etcd_server_health_success") >= checks + 2, seconds=90)
-        assert count("etcd_mvcc_hash_rev_duration_seconds_count") == 1
-        assert "is not compared" not in ours.log_text()
-
-
 @pytest.mark.slow
 @needs_3_5
 def test_revisions_show_a_difference_in_a_store_that_is_too_large_to_hash_at_the_start():

@@ -9,7 +9,7 @@ from framework.clients.rpc import message
 from framework.host.clocks import Clock
 from framework.members.metrics import Metrics
 from framework.members.servers import QUICK, REAL, eventually
-from framework.migration.mixed import lead, mixed
+from framework.migration.mixed import BOTH, lead, mixed
 
 PERIOD = 300
 
@@ -61,6 +61,22 @@ def test_only_a_follower_is_hashed_and_only_when_a_period_ends(tmp_path):
         eventually(lambda: hashes(follower) > before[1])
         assert (hashes(leader), hashes(follower)) == (before[0], before[1] + 1)
         assert "has to be replaced" not in rota.ours.log_text()
+
+
+@BOTH
+@pytest.mark.slow
+def test_within_a_period_etcd_is_compared_without_a_hash(real, tmp_path):
+    with mixed(real, *QUICK, size=2) as cluster:
+        other = cluster.members[1]
+        # The store is still small enough to be hashed when they first meet.
+        eventually(lambda: hashes(other) > 0)
+        rota = Rota(cluster, tmp_path)
+        before = hashes(other)
+        rota.start_ours([other])
+        count = looks(other)
+        eventually(lambda: looks(other) >= count + 2, seconds=90)
+        assert hashes(other) == before
+        assert "is not compared" not in rota.ours.log_text()
 
 
 @pytest.mark.slow(keep=1)
