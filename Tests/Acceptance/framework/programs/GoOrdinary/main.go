@@ -1,6 +1,7 @@
 // An ordinary program with etcd's Go client 3.5. Its arguments are its habits, which calls.go, series.go and
-// streams.go define. It opens its streams on the first endpoint, and reports "ready". Its calls begin with the first
-// line of standard input, and it stops when that input ends. Whatever it sees is printed as a line of JSON.
+// streams.go define. It opens its streams on the first endpoint, and reports "ready". Its calls begin with
+// the first line of standard input, and it stops when that input ends. Whatever it sees is printed as a line
+// of JSON.
 package main
 
 import (

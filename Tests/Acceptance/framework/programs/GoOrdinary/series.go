@@ -25,7 +25,8 @@ var series = map[string]func(client *clientv3.Client, stop <-chan struct{}){
 	"transfers": transfer,
 }
 
-// writeOnce writes each key once, by a Put and by a Txn in turn. A key whose version is above 1 was applied twice.
+// writeOnce writes each key once, by a Put and by a Txn in turn. A key whose version is above 1 was
+// applied twice.
 func writeOnce(client *clientv3.Client, prefix string, stop <-chan struct{}) {
 	for number := 0; ; number++ {
 		key, began := fmt.Sprint(prefix, number), time.Now()
@@ -46,8 +47,8 @@ func writeOnce(client *clientv3.Client, prefix string, stop <-chan struct{}) {
 	}
 }
 
-// transfer changes two keys with the STM, which reads the second at the revision of the first. It makes all its
-// transfers, even if the input has ended.
+// transfer changes two keys with the STM, which reads the second at the revision of the first. It makes all
+// its transfers, even if the input has ended.
 func transfer(client *clientv3.Client, _ <-chan struct{}) {
 	for number := 0; number < transferCount; number++ {
 		began := time.Now()

@@ -54,7 +54,8 @@ func resetStreams(client *clientv3.Client) {
 		}
 		must(client.KeepAliveOnce(lifetime, lease))
 		watcher := clientv3.NewWatcher(client)
-		if response := <-watcher.Watch(lifetime, fmt.Sprint(number), clientv3.WithCreatedNotify()); !response.Created {
+		response := <-watcher.Watch(lifetime, fmt.Sprint(number), clientv3.WithCreatedNotify())
+		if !response.Created {
 			log.Panic("no watch: ", response.Err())
 		}
 		_ = watcher.Close()
@@ -68,8 +69,8 @@ func watchContext() context.Context {
 	return lifetime
 }
 
-// followHistory notes each new key of all programs, from the first revision on. A watch that the client gives up is
-// made anew where it was.
+// followHistory notes each new key of all programs, from the first revision on. A watch that the client
+// gives up is made anew where it was.
 func followHistory(client *clientv3.Client) {
 	next := int64(1)
 	open := func() clientv3.WatchChan {
