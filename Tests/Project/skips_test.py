@@ -22,6 +22,6 @@ def test_a_skip_fails_the_run_in_ci_unless_its_reason_is_listed(tmp_path, source
     (tmp_path / "a_test.py").write_text("def test_a(): pass\n")
     (tmp_path / "b_test.py").write_text(f"import pytest\n{source.format(reason)}\n")
     done = subprocess.run(
-        [sys.executable, "-m", "pytest", "-ra"], cwd=tmp_path, env={"CI": ci}, capture_output=True,
-        text=True, check=False)
+        [sys.executable, "-m", "pytest", "-ra"], cwd=tmp_path, env={"CI": ci, "PYTHONPATH": str(CONFTEST.parent)},
+        capture_output=True, text=True, check=False)
     assert (done.returncode == 0) == passes and reason in done.stdout, done.stdout
