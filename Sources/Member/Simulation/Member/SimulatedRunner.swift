@@ -9,10 +9,16 @@ struct SimulatedRunner: ThreadRunner {
     /// The thread first runs after a time that is drawn, so any other may have worked before it.
     func start(_ thread: MemberThread) {
         for each in SimulatedThread.playing(thread) {
-            let delay = member.chance.skewed(0, member.cluster.scenario.applyTime)
+            let delay = member.chance.skewed(0, delayMax(of: each))
             running.isAwake[each.rawValue] = true
             member.plan(.wake(running.boot, each), in: delay + member.delayOfWaking(each))
         }
+    }
+
+    /// No client waits for the first turn of some threads, so those may begin when the member already works.
+    private func delayMax(of thread: SimulatedThread) -> UInt64 {
+        let scenario = member.cluster.scenario
+        return [.flush, .snapshot].contains(thread) ? 4 * scenario.tick : scenario.applyTime
     }
 
     /// The thread does the rest of its work at once.
