@@ -1,6 +1,7 @@
 """What the tests of damage share: filling a server, finding its files, flipping bits, and being refused."""
 
 import base64
+import pathlib
 import random
 import time
 
@@ -42,7 +43,8 @@ def flush(server):
 
 
 def segments(server):
-    return sorted((server.data / "d/member/wal").glob("*.wal"))
+    named = [flag.removeprefix("--wal-dir=") for flag in server.flags if flag.startswith("--wal-dir=")]
+    return sorted((pathlib.Path(named[-1]) if named else server.data / "d/member/wal").glob("*.wal"))
 
 
 def snapshots(server):
