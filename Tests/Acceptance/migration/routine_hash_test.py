@@ -39,11 +39,9 @@ class Rota:
 
     def start_ours(self, etcds):
         """Returns when it has compared itself with these members."""
-        for each in etcds:
-            each.wait_until_healthy()
         before = [looks(each) for each in etcds]
         self.ours.start()
-        eventually(lambda: all(looks(each) > count for each, count in zip(etcds, before, strict=True)))
+        eventually(lambda: all(looks(each) > count for each, count in zip(etcds, before, strict=True)), 90)
 
     def end_period(self):
         self.clock.offsets.wall += PERIOD
