@@ -338,7 +338,7 @@ def test_a_lone_point_of_a_plot_is_drawn(page, store):
 @pytest.mark.release
 def test_root_makes_and_removes_a_user_and_its_role(page, guarded):
     def may_write(password):
-        return guarded.server.etcdctl(f"--user=<b>anna:{password}", "--dial-timeout=20s", "put", "/shop/a", "v")[0] == 0
+        return guarded.server.etcdctl(f"--user=<b>anna:{password}", "put", "/shop/a", "v")[0] == 0
 
     def submit(scope, label, action, fields=()):
         click(scope, label)

@@ -32,6 +32,8 @@ ETCDCTL_3_4 = "/usr/bin/etcdctl"
 
 # For tests that wait for elections. A first one is soon over, and a busy machine does not cause another.
 QUICK = ("--heartbeat-interval=50", "--election-timeout=1000")
+# etcdctl has to log in within its dial timeout. On a busy machine 2 s are too few for bcrypt and a sync.
+PATIENT_LOGIN = "--dial-timeout=15s"
 
 GIVEN_PORTS = set()
 # The sockets that hold the ports given last. No test needs as many.
@@ -178,7 +180,7 @@ class Server:
         """Exit status, standard output and standard error of the judge's etcdctl on this server."""
         endpoint = self.endpoint if self.scheme == "http" else f"https://{self.endpoint}"
         done = subprocess.run(
-            [ETCDCTL, "--endpoints", endpoint, *self.credentials, *arguments],
+            [ETCDCTL, "--endpoints", endpoint, PATIENT_LOGIN, *self.credentials, *arguments],
             input=stdin, capture_output=True, text=True, timeout=timeout,
             env={"PATH": os.environ["PATH"]})
         return done.returncode, done.stdout, done.stderr
