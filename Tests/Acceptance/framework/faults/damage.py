@@ -3,6 +3,7 @@
 import base64
 import pathlib
 import random
+import re
 import time
 
 import google_crc32c
@@ -67,7 +68,13 @@ def wait_for_spare(server):
         newest = max(map(index_of, snapshots(server)), default=0)
         return index_of(segments(server)[0]) <= newest + 1 and Metrics(server)["etcd_disk_snapshot_missing"] == 0
 
-    eventually(has_spare)
+    eventually(has_spare, progress=lambda: snapshot_bytes_written(server))
+
+
+def snapshot_bytes_written(server):
+    """The thread of the snapshots takes a tenth of a core, and less on a busy machine."""
+    counts = ((task / "io").read_text() for task in server.threads("snapshot\n"))
+    return sum(int(re.search(r"wchar: (\d+)", text)[1]) for text in counts)
 
 
 def last_record_end(path):

@@ -70,10 +70,15 @@ def reserve_port():
         return port
 
 
-def eventually(condition, seconds=30):
-    """Waits until the condition gives something true, and returns that."""
-    deadline = time.monotonic() + seconds
+def eventually(condition, seconds=30, progress=lambda: 0):
+    """Waits until the condition gives something true, and returns that.
+
+    The time begins anew whenever `progress` gives a higher number. That is for work which yields to a busy machine.
+    """
+    deadline, furthest = time.monotonic() + seconds, progress()
     while not (result := condition()):
+        if (now := progress()) > furthest:
+            deadline, furthest = time.monotonic() + seconds, now
         assert time.monotonic() < deadline, f"the condition did not hold within {seconds} s"
         time.sleep(0.01)
     return result
