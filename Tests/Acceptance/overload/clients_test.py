@@ -107,7 +107,8 @@ def test_a_login_does_not_wait_behind_200_others(guarded):
         calls = [begin(flood, "Auth/Authenticate", guess, 1)[0] for guess in guesses]
         calls[0].exception()
         assert login(flood, "root", "secret")
-        assert sum(each.done() for each in calls) < 100
+        # On a busy machine the others may have timed out by now, without being checked.
+        assert sum(each.done() and "authentication failed" in each.details() for each in calls) < 100
 
 
 def test_top_says_that_etcd_does_not_count():

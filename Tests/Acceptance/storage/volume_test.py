@@ -211,7 +211,8 @@ def test_the_newest_snapshot_makes_way_for_a_defragmentation_and_comes_back(tmp_
         eventually(lambda: sum(each.stat().st_size for each in snapshots(server)[-1:]) > 50 * MB)
         client = Client(server.endpoint)
         eventually(lambda: put(client, b"k") and snapshots(server)[-1].stat().st_size > 100 * MB)
-        server.flags.append("--max-wals=0")
+        # No snapshot may fall due at the start. While one is appended to the file, removing that frees nothing.
+        server.flags += ["--max-wals=0", "--snapshot-count=100000"]
         server.stop()
         leave_free(server.start(), 70)
         run(server, "defrag")
