@@ -4,16 +4,18 @@ Each sees its part of the history, whole, once and in order, and is told of no p
 makes the run; PROXY_SEED tries another.
 """
 
+import contextlib
 import os
 import random
 import threading
 import time
 
 import grpc
+import pytest
 
 from framework.members.proxies import Proxy, creation
 from framework.clients.rpc import Client, message, revision
-from framework.members.servers import OURS, Server, eventually
+from framework.members.servers import OURS, REAL, Server, eventually
 
 SEED = int(os.environ.get("PROXY_SEED", "1"))
 KEYS = [b"k0", b"k1", b"k2"]
@@ -113,3 +115,37 @@ def test_every_watcher_sees_its_history():
         for reader in [*readers, everything]:
             reader.ending.set()
             reader.call.cancel()
+
+
+@pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])
+def test_what_a_watcher_gets_does_not_depend_on_where_the_others_begin(binary):
+    """Watchers of one key begin in the past, now and in the future, in any order. Each gets what a member gives it."""
+    chance, ending = random.Random(SEED), threading.Event()
+
+    def requests(request):
+        yield message("WatchRequest")(create_request=request)
+        ending.wait()
+
+    def put(key):
+        return client.kv("Put", message("PutRequest")(key=key)).header.revision
+
+    with Server(binary) as server, Proxy(server.start().endpoint) as proxy, contextlib.ExitStack() as stack:
+        stack.callback(ending.set)
+        client = Client(proxy.address)
+        for key in (b"k%d" % number for number in range(20)):
+            written, watchers = [put(key)], []
+            for _ in range(4):
+                start = chance.choice([0, 0, written[0], written[-1] + 1, written[-1] + chance.randrange(2, 8)])
+                call = client.stream(
+                    "etcdserverpb.Watch", "Watch", requests(creation(key, start_revision=start)), "WatchRequest",
+                    "WatchResponse", timeout=60)
+                assert next(call).header.revision == written[-1], f"seed {SEED}"
+                watchers.append((call, start or written[-1] + 1))
+                written += [put(key) for _ in range(chance.randrange(3))]
+            written += [put(key) for _ in range(8)]
+            for call, first in watchers:
+                seen = []
+                while seen[-1:] != written[-1:]:
+                    seen += [event.kv.mod_revision for event in next(call).events]
+                assert seen == [each for each in written if each >= first], f"seed {SEED}"
+                call.cancel()

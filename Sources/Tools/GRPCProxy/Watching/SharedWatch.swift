@@ -89,7 +89,7 @@ final class SharedWatch: StayingHandler {
         follower.place = followers.count
         followers.append(follower)
         follower.source = self
-        if hasBegun, !follower.hasBegun { begin(follower, at: max(next - 1, watches.revision)) }
+        if hasBegun, !follower.hasBegun { begin(follower, at: watches.revision) }
     }
 
     func remove(_ follower: Follower) {

@@ -77,10 +77,12 @@ final class SharedWatches {
     }
 
     /// A watch that has told no more than the watcher knows; of several, that which is farthest.
+    ///
+    /// One that begins at a future revision would withhold events from a watcher that wants whatever is new.
     private func fitting(_ follower: Follower) -> SharedWatch? {
         (watches[follower.subject] ?? [])
             .filter { !$0.isWithinRevision }
-            .filter { follower.next == 0 || $0.next > 0 && $0.next <= follower.next }
+            .filter { follower.next == 0 ? $0.next <= revision + 1 : $0.next > 0 && $0.next <= follower.next }
             .max { $0.next < $1.next }
     }
 
