@@ -4,7 +4,6 @@ Each sees its part of the history, whole, once and in order, and is told of no p
 makes the run; PROXY_SEED tries another.
 """
 
-import contextlib
 import os
 import random
 import threading
@@ -117,28 +116,35 @@ def test_every_watcher_sees_its_history():
             reader.call.cancel()
 
 
-@pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])
-def test_what_a_watcher_gets_does_not_depend_on_where_the_others_begin(binary):
-    """Watchers of one key begin in the past, now and in the future, in any order. Each gets what a member gives it."""
-    chance, ending = random.Random(SEED), threading.Event()
+@pytest.fixture
+def ending():
+    yield (event := threading.Event())
+    event.set()
 
-    def requests(request):
-        yield message("WatchRequest")(create_request=request)
+
+def watch(client, ending, *creations):
+    def requests():
+        yield from (message("WatchRequest")(create_request=each) for each in creations)
         ending.wait()
+
+    return client.stream("etcdserverpb.Watch", "Watch", requests(), "WatchRequest", "WatchResponse", timeout=60)
+
+
+@pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])
+def test_what_a_watcher_gets_does_not_depend_on_where_the_others_begin(binary, ending):
+    """Watchers of one key begin in the past, now and in the future, in any order. Each gets what a member gives it."""
+    chance = random.Random(SEED)
 
     def put(key):
         return client.kv("Put", message("PutRequest")(key=key)).header.revision
 
-    with Server(binary) as server, Proxy(server.start().endpoint) as proxy, contextlib.ExitStack() as stack:
-        stack.callback(ending.set)
+    with Server(binary) as server, Proxy(server.start().endpoint) as proxy:
         client = Client(proxy.address)
         for key in (b"k%d" % number for number in range(20)):
             written, watchers = [put(key)], []
             for _ in range(4):
                 start = chance.choice([0, 0, written[0], written[-1] + 1, written[-1] + chance.randrange(2, 8)])
-                call = client.stream(
-                    "etcdserverpb.Watch", "Watch", requests(creation(key, start_revision=start)), "WatchRequest",
-                    "WatchResponse", timeout=60)
+                call = watch(client, ending, creation(key, start_revision=start))
                 assert next(call).header.revision == written[-1], f"seed {SEED}"
                 watchers.append((call, start or written[-1] + 1))
                 written += [put(key) for _ in range(chance.randrange(3))]
@@ -149,3 +155,25 @@ def test_what_a_watcher_gets_does_not_depend_on_where_the_others_begin(binary):
                     seen += [event.kv.mod_revision for event in next(call).events]
                 assert seen == [each for each in written if each >= first], f"seed {SEED}"
                 call.cancel()
+
+
+@pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])
+@pytest.mark.parametrize("start", [0, 4, 9], ids=["now", "at the compaction", "future"])
+def test_a_compacted_watcher_takes_no_other_with_it(binary, start, ending):
+    """etcd looks at a watcher from the past only every 100 ms, so the second one has joined it by then."""
+    with Server(binary) as server, Proxy(server.start().endpoint) as proxy:
+        client = Client(proxy.address)
+        for _ in range(4):
+            client.kv("Put", message("PutRequest")(key=b"other"))
+        client.compact(4)
+        for key in (b"k%d" % number for number in range(5)):
+            creations = [creation(key, start_revision=1, watch_id=1), creation(key, start_revision=start, watch_id=2)]
+            call = watch(client, ending, *creations)
+            awaited = {(1, True), (2, False)}
+            while awaited:
+                answer = next(call)
+                assert (answer.watch_id, answer.canceled) != (2, True)
+                awaited.discard((answer.watch_id, answer.canceled))
+            written = [client.kv("Put", message("PutRequest")(key=key)).header.revision for _ in range(4)]
+            assert next(call).events[0].kv.mod_revision == max(start, written[0])
+            call.cancel()

@@ -182,7 +182,15 @@ final class SharedWatch: StayingHandler {
     }
 
     private func canceled(_ answer: WatchAnswer) {
-        for follower in dropFollowers() { follower.client.canceled(follower, answer) }
+        for follower in dropFollowers() {
+            // One that has joined for later events needs none of the history that is gone.
+            let isSpared = answer.compactRevision > next && follower.next >= answer.compactRevision
+            if isSpared, !isWithinRevision {
+                watches.join(follower)
+            } else {
+                follower.client.canceled(follower, answer)
+            }
+        }
     }
 
     private func dropFollowers() -> [Follower] {
