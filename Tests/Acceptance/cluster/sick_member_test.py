@@ -24,7 +24,7 @@ from framework.faults.relays import run
 from framework.host.cloud_volumes import cloud_volume, delayed
 from framework.host.page_cache import database, is_at_disk, unmap_database
 from framework.members.clusters import Cluster, NamespaceCluster, in_own_network
-from framework.members.metrics import Metrics
+from framework.members.metrics import Metrics, until
 from framework.members.servers import QUICK, eventually
 from framework.security.certificates import SecureCluster, SecureNamespaceCluster
 
@@ -160,7 +160,8 @@ def test_a_page_that_is_evicted_from_a_hung_volume_fails_no_call(program):
         sick = cluster.followers()[0]
         value = write_old_key(sick)
         with steady_clients(program, cluster, sick) as clients, delayed(sick.data.parent, math.inf):
-            eventually(lambda: Metrics(sick)["etcd_disk_wal_stalled"])
+            # The event loops ask for their pages only from a tick after the stall is known.
+            until(sick, lambda metrics: metrics["etcd_disk_wal_stalled"] and metrics["etcd_disk_backend_cold"])
             began = time.time()
             evict_old_key(sick)
             for _ in range(12):
