@@ -14,7 +14,15 @@ import pytest
 from framework.backup.archives import doctor, hash_of, metric, put, restored, wait_until_archived
 from framework.clients.rpc import Client, message
 from framework.commands.checks import check
-from framework.faults.damage import PUT, flush, segments, snapshots, wait_for_spare
+from framework.faults.damage import (
+    PUT,
+    flush,
+    index_of,
+    segments,
+    snapshot_bytes_written,
+    snapshots,
+    wait_for_spare,
+)
 from framework.faults.lagging import fill_segment
 from framework.faults.relays import run
 from framework.faults.small_disks import MB, leave_free, on_small_disk
@@ -208,13 +216,20 @@ def test_a_neighbour_that_takes_nearly_all_space_does_not_end_the_member(tmp_pat
 def test_the_newest_snapshot_makes_way_for_a_defragmentation_and_comes_back(tmp_path):
     with on_small_disk(tmp_path, 1000, "--snapshot-count=50") as server:
         overwrite(server.start(), 100, MB, 1)
-        eventually(lambda: sum(each.stat().st_size for each in snapshots(server)[-1:]) > 50 * MB)
         client = Client(server.endpoint)
-        eventually(lambda: put(client, b"k") and snapshots(server)[-1].stat().st_size > 100 * MB)
-        # No snapshot may fall due at the start. While one is appended to the file, removing that frees nothing.
-        server.flags += ["--max-wals=0", "--snapshot-count=100000"]
+        filled = client.maintenance("Status", message("StatusRequest")()).raftIndex
+        for _ in range(51):
+            put(client, b"k")
+        # The size of the file proves nothing, because a stop cuts off a snapshot that is being appended.
+        eventually(lambda: any(index_of(each) > filled for each in snapshots(server)),
+                   progress=lambda: snapshot_bytes_written(server))
+        put(client, b"k")
+        server.flags.append("--max-wals=0")
         server.stop()
-        leave_free(server.start(), 70)
+        # The next segment of the WAL would take most of the space that is left.
+        wal = server.start().data / "d/member/wal"
+        eventually(lambda: any(each.stat().st_blocks * 512 >= 64 * MB for each in wal.glob("*.tmp")))
+        leave_free(server, 70)
         run(server, "defrag")
         leave_free(server, 500)
         assert_is_rebuilt(server)
