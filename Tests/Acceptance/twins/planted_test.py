@@ -12,7 +12,7 @@ from framework.clients.rpc import message
 from framework.members.clusters import Cluster
 from framework.members.servers import eventually, free_ports
 from twins.clients import RunningClient
-from twins.faults import faults
+from twins.faults import COMPACTED, faults
 from twins.outcome import Outcome
 from twins.side import compactions
 from twins.story import Client, Setup, Story
@@ -20,6 +20,7 @@ from twins.story import Client, Setup, Story
 __all__ = ["go_client"]
 
 STORY = Story(Setup(size=1), [Client(("write", "read", "watch"), (1,), deadline=None)], [])
+EVENT = '"kind":"event"'
 WATCH_RESPONSE = message("WatchResponse")
 
 
@@ -91,10 +92,10 @@ def serving(relay):
 
 
 @pytest.mark.parametrize(("relay", "awaited", "expected"), [
-    (Relay, "event", []),
-    (StaleReads, "event", ["a stale read"]),
-    (NoCompaction, "lost watch", ["a watch ends by a compaction that has not happened"]),
-    (HarmlessCompaction, "lost watch", ["a watch ends by a compaction that has left its revision"]),
+    (Relay, EVENT, []),
+    (StaleReads, EVENT, ["a stale read"]),
+    (NoCompaction, COMPACTED, ["a watch ends by a compaction that has not happened"]),
+    (HarmlessCompaction, COMPACTED, ["a watch ends by a compaction that has left its revision"]),
 ], ids=["nothing", "stale-read", "no-compaction", "harmless-compaction"])
 def test_the_judge_finds_what_was_planted(go_client, tmp_path, relay, awaited, expected):
     with (Cluster(size=1) as cluster, contextlib.closing(cluster.members[0].client()) as direct,
@@ -109,7 +110,8 @@ def test_the_judge_finds_what_was_planted(go_client, tmp_path, relay, awaited, e
 
         began = time.time()
         client.begin()
-        eventually(lambda: count(awaited))
+        # The relay ends the stream too, and the client may report that in place of the compaction.
+        eventually(lambda: awaited in client.output.read_text())
         # Some reads begin after a write that the first read has not seen.
         for kind in ("read", "write", "read"):
             wait_for_more(kind)
