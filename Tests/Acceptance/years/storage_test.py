@@ -7,9 +7,11 @@ import statistics
 import pytest
 
 from framework.backup import backups
-from framework.clients.rpc import Client
+from framework.clients.rpc import Client, revision
+from framework.faults.damage import snapshot_bytes_written
 from framework.host.page_cache import evict
-from framework.members.servers import OURS, Server
+from framework.members.metrics import Metrics
+from framework.members.servers import OURS, Server, eventually
 from framework.years.ageing import LIVE_KEYS, AgeingCluster
 from framework.years.calls import call, in_batches, put
 from framework.years.rounds import assert_level
@@ -53,6 +55,10 @@ def test_evictions_from_the_page_cache(tmp_path):
         assert_level(cluster, read_cold, short=5, full=50)
 
 
+def compacted_keys(server):
+    return Metrics(server)["etcd_debugging_mvcc_db_compaction_keys_total"]
+
+
 @pytest.mark.slow
 def test_a_large_value_gets_cheap_again_after_a_scattered_half_of_many_others_was_deleted():
     keys, small, large = [b"%d" % number for number in range(200_000)], os.urandom(8000), os.urandom(100_000)
@@ -68,8 +74,8 @@ def test_a_large_value_gets_cheap_again_after_a_scattered_half_of_many_others_wa
             seconds = []
             for _ in range(times):
                 before = server.cpu_seconds()
-                revision = call(client, "KV", "Put", key=b"large", value=large).result().header.revision
-                client.compact(revision, physical=True)
+                written = call(client, "KV", "Put", key=b"large", value=large).result().header.revision
+                client.compact(written, physical=True)
                 seconds.append(server.cpu_seconds() - before)
             return seconds
 
@@ -77,5 +83,9 @@ def test_a_large_value_gets_cheap_again_after_a_scattered_half_of_many_others_wa
         # The snapshot of these writes takes processor time too, for a while.
         before = statistics.quantiles(costs(300), n=4)[0]
         change([{"request_delete_range": {"key": key}} for key in random.Random(1).sample(keys, len(keys) // 2)])
+        # It deletes 800 MB, and yields to a busy machine.
+        client.compact(revision(server))
+        eventually(lambda: compacted_keys(server) >= len(keys),
+                   progress=lambda: compacted_keys(server) + snapshot_bytes_written(server))
         costs(400)
         assert statistics.mean(costs(400)) < 5 * before
