@@ -164,6 +164,31 @@ struct ArchiverTests {
         #expect(throws: ArchiveError.reserve(archive.path)) { try member.write(files: 1) }
     }
 
+    /// The volume holds about 50 files. On a busy machine the thread that makes the bases hardly runs.
+    @Test(arguments: [0, 30, 45, 60, 100, 300], [1, 2, 7])
+    func `a base that comes late still finds room`(filesBefore: Int, entriesPerFile: Int) throws {
+        let member = try Member(archive, retention: Retention(sizeMax: 4000)).write(files: 1)
+        let capacity = UInt64(50 * (145 + 25 * entriesPerFile))
+        func attempt(_ work: () throws -> Void) {
+            member.disk.free.withLock {
+                $0 = Limits.reserveSize + capacity - min(capacity, member.archiver.size)
+            }
+            try? work()
+        }
+        for file in 0..<filesBefore {
+            member.apply(entriesPerFile)
+            attempt { _ = try member.archiver.writeEntries(at: member.moment.time) }
+            if file % 10 == 9 { attempt { try member.archiver.tidy(at: member.moment.time) } }
+        }
+        for _ in 0..<3 {
+            attempt { try member.archiver.tidy(at: member.moment.time) }
+            attempt(member.turn)
+        }
+        #expect(try archive.restored(.newest) == "first \(member.moment.index.rawValue)")
+        #expect(!member.archiver.isOverSize)
+        if filesBefore <= 30 { #expect(member.gapCauses.isEmpty) }
+    }
+
     @Test(arguments: [2, 5, 8] as [UInt64])
     func `a start continues its run, whether the database is behind it or ahead`(index: UInt64) throws {
         try Member(archive).write(files: 5)

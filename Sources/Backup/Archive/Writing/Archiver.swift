@@ -105,17 +105,26 @@ package final class Archiver {
     /// 2. The next base is of the present, so it waits for all of them. Until then nothing may be removed.
     /// 3. They fill the volume, and no base ever fits again.
     ///
-    /// The same holds for the run that follows, until it has its base. Its entries go when it ends without
-    /// one.
+    /// A base that is overdue, as on a busy machine, leads to 3 too. The same holds for the run that follows,
+    /// until it has its base. Its entries go when it ends without one.
     private var mustSkipBacklog: Bool {
-        guard timeline.fillsFile, let current, case let bases = runs.flatMap({ $0.bases.prefix(2) }),
-            bases.count == 1, current.base == nil || isOverSize,
-            offered.map({ $0.header.to.index > position.index }) ?? true, let room = settings.room(on: disk)
+        guard let current, let count = basesToLeaveRoomFor(current),
+            case let bases = runs.flatMap({ $0.bases.prefix(2) }), bases.count == 1,
+            let room = settings.room(on: disk)
         else { return false }
-        // The store may have grown since that base.
         let size = (offered?.header ?? bases[0].header).size
+        // This base waits for no entries, and is copied next.
+        if let offered, offered.header.to.index <= position.index, room >= size { return false }
         return room + (current.base == nil ? current.run.size : 0) >= size
-            && room < UInt64(timeline.size) + 2 * size
+            && room < UInt64(timeline.size) + count * size
+    }
+
+    /// Nil while the entries may take all room. The second base is for the growth of the store, and for the
+    /// entries that the next run gets before its base.
+    private func basesToLeaveRoomFor(_ current: Current) -> UInt64? {
+        guard let base = current.base else { return timeline.fillsFile ? 2 : 1 }
+        guard isOverSize else { return nil }
+        return timeline.fillsFile || settings.retention.isBaseOverdue(after: base, in: current.run) ? 2 : nil
     }
 
     /// Fills `pending`, or ends the run if the WAL does not continue it.

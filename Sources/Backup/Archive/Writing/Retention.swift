@@ -15,14 +15,18 @@ package struct Retention: Sendable {
 
     /// Whether a new base should follow `base`, so that restores stay short and old files can go.
     func wantsBase(after base: FileHeader, in run: Run, at now: Timestamp) -> Bool {
-        let later = run.outline.unmerged.reversed().prefix { $0.end.index > base.to.index }
-        let behind = later.reduce(0) { $0 + $1.header.size }
+        let behind = run.sizeOfEntries(behind: base)
         if behind == 0 { return false }
         if behind >= max(base.size, Limits.entriesBetweenBasesSize) { return true }
         if let sizeMax, behind >= max(sizeMax, base.size) / 4 { return true }
         guard let age else { return false }
         let interval = min(max(age / 4, Limits.baseInterval.lowerBound), Limits.baseInterval.upperBound)
         return now - base.to.time >= interval
+    }
+
+    /// Whether twice as many entries follow `base` as the limit of the size allows between two bases.
+    func isBaseOverdue(after base: FileHeader, in run: Run) -> Bool {
+        sizeMax.map { run.sizeOfEntries(behind: base) >= max($0, base.size) / 2 } ?? false
     }
 
     /// The first files of entries that should become one. They stay small beside the limit of the size.
@@ -80,6 +84,10 @@ package struct Retention: Sendable {
 }
 
 extension Run {
+    fileprivate func sizeOfEntries(behind base: FileHeader) -> UInt64 {
+        outline.unmerged.reversed().prefix { $0.end.index > base.to.index }.reduce(0) { $0 + $1.header.size }
+    }
+
     /// The files of entries that have none behind `index`: those that were merged, and then the oldest first.
     fileprivate func entryFiles(through index: LogIndex) -> [ArchiveFile] {
         (outline.merged.map(\.file) + outline.unmerged.prefix { $0.end.index <= index })
