@@ -70,6 +70,12 @@ def wait_until_it_sends_clients_on(member, *reasons):
     eventually(lambda: any(line in member.get("/metrics")[1] for line in lines))
 
 
+def wait_until_cut_off(member):
+    """The event loops follow the metric only at their next tick. Until then they forward writes to a known leader."""
+    wait_until_it_sends_clients_on(member, "cut_off")
+    eventually(lambda: member.status().leader == 0)
+
+
 def errors(calls):
     assert calls
     return collections.Counter(f"{each.kind}: {each.error}" for each in calls if each.error)
@@ -229,9 +235,9 @@ def test_a_follower_that_is_cut_off_sends_calls_and_renewals_on(program, is_secu
         sick = cluster.followers()[0]
         with steady_clients(program, cluster, sick, *flags) as clients:
             cluster.cut_from_peers(sick)
-            wait_until_it_sends_clients_on(sick, "cut_off")
+            wait_until_cut_off(sick)
             assert_served(clients.of_all, clients.of_sound, since=time.time(), is_watch_stalled=True)
-            eventually(lambda: sick.status().leader == 0)
+            assert sick.status().leader == 0
             assert 'etcd_server_sends_clients_on{reason="cut_off"} 1' in sick.get("/metrics")[1]
             assert run(sick, "get", "steady/sick/1", "--consistency=s")
             cluster.heal()
@@ -301,7 +307,7 @@ def test_a_client_with_nowhere_else_to_go_is_served_when_the_cut_ends(program):
         sick = cluster.followers()[0]
         with steady_clients(program, cluster, sick, "-deadline=20s") as clients:
             cluster.cut_from_peers(sick)
-            wait_until_it_sends_clients_on(sick, "cut_off")
+            wait_until_cut_off(sick)
             began = time.time()
             # A client that is refused at once uses up its hundred tries in 2.5 s.
             time.sleep(3.5)
