@@ -191,13 +191,13 @@ def test_diff_compares_files_prefixes_revisions_and_clusters(store, saved):
 
 @pytest.mark.slow(keep=1)
 def test_memory_does_not_grow_with_the_keys(store, tmp_path):
-    def peak(*words, status=0):
+    def peak(*words, status=0, error=""):
         with open(tmp_path / "output", "wb") as output:
             # A small program starts it, since a process inherits the peak of the one that it replaces.
             done = subprocess.run(["/usr/bin/python3", "-Sc", MEASURE, *map(str, [*store.tool, *words])],
                                   stdout=output, stderr=subprocess.PIPE, text=True, check=False)
         code, kilobytes = json.loads(done.stderr.splitlines()[-1])
-        assert code == status, done.stderr
+        assert code == status and error in done.stderr, done.stderr
         return kilobytes << 10
 
     file = tmp_path / "keys.yaml"
@@ -209,4 +209,4 @@ def test_memory_does_not_grow_with_the_keys(store, tmp_path):
     assert peak("export", "/app/") < limit and store.read(count_only=True).count == 100_000
     with open(file, "a") as keys:
         keys.write(f"  {'long/' * 20}0: again\n")
-    assert "line 100002: the key" in store.run("import", file, "/app/", "--yes", status=1)[1]
+    assert peak("import", file, "/app/", "--yes", status=1, error="line 100002: the key") < limit
