@@ -295,7 +295,7 @@ subject(
             "Server",
             member + [
                 "Archive", "Scheduling", "Doctor", "EtcdClient", "Undo", "Peers", "TLS", "Gateway", "Console",
-                "Profiling", "Tracing", "DaemonConfiguration", "CPlatform", "GoFlags", protobuf,
+                "Profiling", "Tracing", "DaemonConfiguration", "CPlatform", "FileOwner", "GoFlags", protobuf,
             ]),
         module("Simulation", member + ["Archive", "Scheduling", heap]),
         tests(
@@ -303,7 +303,9 @@ subject(
             ["DaemonConfiguration", "GoFlags", "Net", "Telemetry", "Wire", "YAML"]),
         tests("MemberTests", member + ["Simulation"]),
         tests("ServerTests", member + ["Server", "Simulation", "DaemonConfiguration"]),
-        tests("SimulationTests", ["Simulation", "Raft", "Journal", "Store"], exclude: ["mutations.toml"]),
+        tests(
+            "SimulationTests", ["Simulation", "Raft", "Journal", "Store"],
+            exclude: ["mutations.toml", "drill-mutations.toml"]),
     ])
 
 subject(
@@ -358,7 +360,8 @@ subject(
             "etcdctl",
             [
                 "EtcdClient", "OfflineCommands", "EtcdAPI", "GoFlags", "Net", "Telemetry", "Terminal", "Wire",
-                "Doctor", "Undo", "Archive", "Notation", "CMalloc", "Console", "KubernetesObjects", protobuf,
+                "Doctor", "Undo", "Archive", "Notation", "CMalloc", "CPlatform", "Console",
+                "KubernetesObjects", protobuf,
             ]),
         program(
             "benchmark",

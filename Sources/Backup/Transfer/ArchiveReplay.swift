@@ -113,6 +113,10 @@ package final class ArchiveReplay {
         if isReached { try flush() }
         if isReached, isForKeysOnly { return false }
         try machine.applyInMemory([entry])
+        // A `RevisionBump` has skipped it.
+        guard isReached || keyspace.currentRevision <= revision else {
+            throw .archive(.unavailable(.revision(revision), spans: [], damage: []))
+        }
         return !isReached || (keyspace.currentRevision == revision && keyspace.compactedRevision == compacted)
     }
 

@@ -55,10 +55,16 @@ package struct BoltExport: ~Copyable {
         switch bucket {
         case .cluster: try addToCluster(key: copy(of: key), value: copy(of: value))
         case .members:
-            guard var member = ClusterMember(json: copy(of: value)), member.becomesVoter else { fallthrough }
+            guard var member = ClusterMember(json: copy(of: value)), member.becomesVoter else {
+                return try writer.append(key: key, value: value)
+            }
             member.becomesVoter = false
             try append(key: copy(of: key), value: Array(member.json.utf8))
-        case .alarm, .auth, .authRoles, .authUsers, .key, .lease, .membersRemoved:
+        case .lease:
+            guard var lease = try? LeaseRecord(decoding: value), lease.isRetired else { fallthrough }
+            lease.isRetired = false
+            try append(key: copy(of: key), value: lease.encoded)
+        case .alarm, .auth, .authRoles, .authUsers, .key, .membersRemoved:
             try writer.append(key: key, value: value)
         case .meta: meta[copy(of: key)] = copy(of: value)
         }

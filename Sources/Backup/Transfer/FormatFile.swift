@@ -4,6 +4,8 @@ import Journal
 package enum FormatFile {
     /// What this release writes without and with compression. `DataFormat` says what each number means.
     package static let (plain, compressed) = (3, 4)
+    /// That of a directory which has a `BumpMark`, or has ever had the entry of a `RevisionBump`.
+    package static let bumped = 5
 
     package static func path(inMember folder: String) -> String { folder + "/format" }
 

@@ -27,7 +27,8 @@ package struct RestorePlan: Sendable {
     package var localID: MemberID
     /// Accepts a snapshot without a digest behind it, and one whose digest is wrong.
     package var skipsHashCheck = false
-    /// Added to the newest revision, which then counts as compacted.
+    /// --bump-revision. It is added to the revision at once, as by etcd, and the first leader raises that
+    /// further (`RevisionBump`). Only with 0 the cluster keeps its revisions, history and leases.
     package var bumpRevision: Int64?
     /// Tells the log of this restore from that of any other, even of the same backup.
     package var nonce = UInt64.random(in: 1 << 63 ... .max)
@@ -39,6 +40,8 @@ package struct RestorePlan: Sendable {
         self.localID = localID
     }
 
+    package var keepsRevisions: Bool { bumpRevision == 0 }
+    var member: String { dataDirectory + "/member" }
     var wal: String { walDirectory ?? dataDirectory + "/member/wal" }
     var snapshots: String { dataDirectory + "/member/snap" }
     var database: String { snapshots + "/db" }
@@ -112,17 +115,26 @@ package struct Restore {
     }
 
     private func finish(_ environment: Environment, _ report: inout RestoreReport) throws(TransferError) {
-        let term = try firstTerm(after: environment)
+        // The entries keep term 1, so that they are those of etcd's restore.
+        let term = plan.keepsRevisions ? Term(1) : max(Term(1), try storedState(environment).consistentTerm)
         let position = try writeIdentity(environment)
         (report.revision, report.compactedRevision) = try revisions(of: environment)
         report.clusterID = clusterID(of: plan.members.map(\.id))
+        try writeMarks()
         try writeLog(position, in: term, clusterID: report.clusterID)
     }
 
-    /// The entries keep term 1, so that they are those of etcd's restore.
-    private func firstTerm(after environment: Environment) throws(TransferError) -> Term {
-        guard plan.bumpRevision != nil else { return Term(1) }
-        return RevisionBump.term(after: try storedState(environment).consistentTerm)
+    private func writeMarks() throws(TransferError) {
+        do throws(DiskError) {
+            let format = plan.compression == nil ? FormatFile.plain : FormatFile.compressed
+            try FormatFile.write(
+                plan.keepsRevisions ? format : FormatFile.bumped, inMember: plan.member, on: SystemDisk())
+            guard !plan.keepsRevisions else { return }
+            try BumpMark(.restore, bumpedBefore: plan.bumpRevision ?? 0)
+                .write(inMember: plan.member, on: SystemDisk())
+        } catch {
+            throw .journal(.disk(error))
+        }
     }
 
     /// Nothing is made before the source is verified.
@@ -147,8 +159,7 @@ package struct Restore {
             route, to: plan.target, path: plan.database, compression: plan.compression, progress: progress)
         report.archived = (route.folder, time)
         do throws(DiskError) {
-            try route.writeTag(
-                at: plan.dataDirectory + "/member/archive", random: plan.nonce, on: SystemDisk())
+            try route.writeTag(at: plan.member + "/archive", random: plan.nonce, on: SystemDisk())
         } catch {
             throw .journal(.disk(error))
         }
@@ -156,16 +167,8 @@ package struct Restore {
     }
 
     private func makeDirectories() throws(TransferError) {
-        for path in [
-            plan.dataDirectory, plan.dataDirectory + "/member", plan.snapshots, parentDirectory(of: plan.wal),
-        ] {
+        for path in [plan.dataDirectory, plan.member, plan.snapshots, parentDirectory(of: plan.wal)] {
             try makeDirectory(path)
-        }
-        do throws(DiskError) {
-            let format = plan.compression == nil ? FormatFile.plain : FormatFile.compressed
-            try FormatFile.write(format, inMember: plan.dataDirectory + "/member", on: SystemDisk())
-        } catch {
-            throw .journal(.disk(error))
         }
     }
 
@@ -196,9 +199,8 @@ package struct Restore {
         let position = SnapshotMetadata(
             id: EntryID(term: Term(1), index: LogIndex(UInt64(plan.members.count))),
             configuration: ConfigurationState(voters: plan.members.map(\.id)))
-        let bump: Int64? =
-            if let amount = plan.bumpRevision { try revisions(of: environment).current + amount } else { nil }
-        var stale: [(Bucket, [UInt8])] = []
+        let (current, amount) = (try revisions(of: environment).current, plan.bumpRevision ?? 0)
+        var stale: [(Bucket, [UInt8])] = [(.cluster, BumpRecord.key)]
         do throws(BackendError) {
             let reading = try environment.read()
             for bucket in [Bucket.members, .membersRemoved] {
@@ -223,7 +225,11 @@ package struct Restore {
             let stamp = HistoryStamp(
                 index: index, term: 1, data: plan.entries[plan.members.count - 1].data, lineage: .restored)
             try transaction.put(.meta, MetaKey.stamp, stamp.record(at: index))
-            if let bump { try RevisionBump.write(bump, to: &transaction) }
+            if amount > 0 {
+                // Without key or value, as etcd leaves it there: HashKV includes it.
+                try transaction.put(.key, EtcdRevisionKey(main: current + amount).storedBytes, [])
+                try transaction.scheduleCompaction(at: current + amount)
+            }
             try transaction.commit()
         } catch {
             throw .backend(error)
@@ -250,6 +256,13 @@ package struct Restore {
         } catch {
             throw .journal(error)
         }
+    }
+}
+
+extension WriteTransaction {
+    /// The next opening of the keys carries it out.
+    mutating func scheduleCompaction(at revision: Int64) throws(BackendError) {
+        try put(.meta, Array("scheduledCompactRev".utf8), EtcdRevisionKey(main: revision).etcdBytes)
     }
 }
 

@@ -8,8 +8,8 @@ import Wire
 /// Makes a sound database of all that can still be read of a damaged member, and says what is lost.
 ///
 /// It takes the sound records of the database, looks for the damaged ones in the snapshots, and applies the
-/// WAL as far as that has no gap. After a loss the history has holes, so it is compacted behind a raised
-/// revision. The files of the member are only read.
+/// WAL as far as that has no gap. After a loss the history has holes, so it is compacted. The
+/// files of the member are only read.
 struct Salvage {
     private let database: String
     /// Both are nil if only the file of a database was given.
@@ -32,8 +32,12 @@ struct Salvage {
         if lost.mayLackLastCommit, wal == nil { losses.append("perhaps the writes of the last commit") }
         try describe(lost, beside: machine.keyspace)
         guard !losses.isEmpty else { return environment }
-        let term = RevisionBump.term(after: try storedState(environment).consistentTerm)
-        try RevisionBump.run(environment, above: machine.keyspace.currentRevision, in: term)
+        let revision = machine.keyspace.currentRevision
+        try backend { () throws(BackendError) in
+            var transaction = try environment.write()
+            try transaction.scheduleCompaction(at: revision)
+            try transaction.commit()
+        }
         return environment
     }
 

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -27,6 +28,8 @@ int platform_processor_count(void) {
 }
 
 const char *platform_environment(size_t index) { return environ ? environ[index] : NULL; }
+
+void platform_adopt_orphans(void) { prctl(PR_SET_CHILD_SUBREAPER, 1UL); }
 
 int platform_open_unnamed(const char *directory) {
   int descriptor = open(directory, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);

@@ -19,7 +19,7 @@ extension ClusterExamination {
         let move = mixture()
         // Hashes that differ say less than an alarm, or than what the members have found.
         let parted = corrupt() + diverged()
-        let data = (parted.isEmpty ? differing() : parted) + space()
+        let data = (parted.isEmpty ? differing() : parted) + space() + recentBump()
         let machines = settings() + slowDisks() + clocks() + unreachablePeerURLs()
         let all =
             waits() + availability() + data + clients() + own + (move.isEmpty ? versions() : move) + machines

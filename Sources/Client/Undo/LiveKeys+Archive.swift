@@ -18,10 +18,7 @@ extension LiveKeys {
         defer { try? SystemDisk().removeDirectory(scratch) }
         // Revision 1 is that of the empty store.
         var (next, missing) = (max(2, revisions.lowerBound), RevisionSet())
-        while next <= revisions.upperBound,
-            let oldest = catalog.spans.filter({ $0.last.revision >= next }).map(\.first.revision).min()
-        {
-            let start = max(next, oldest)
+        while next <= revisions.upperBound, let start = catalog.firstRevision(from: next) {
             var route = try catalog.route(to: .revision(start))
             guard route.cluster == cluster else { throw UndoError.otherCluster }
             guard
@@ -32,7 +29,7 @@ extension LiveKeys {
             route.last = span.last
             let end = min(span.last.revision, revisions.upperBound)
             // This throws if a restored cluster has used these revisions again.
-            _ = try catalog.route(to: .revision(max(start, end)))
+            _ = try catalog.route(to: .revision(catalog.firstRevision(from: max(start, end)) ?? start))
             let compacted = try ArchiveReplay.forEachChange(
                 route, in: next...end, scratch: scratch, progress: progress
             ) { revision, record in

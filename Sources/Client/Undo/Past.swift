@@ -11,6 +11,8 @@ package struct Past {
     package let revision: Int64
     /// Nil if the cluster itself is read.
     let stored: (any PairCursor)?
+    /// Those of the members that a file names.
+    private(set) var peerURLs: [String] = []
     /// An archive tells when the moment was, and which cluster wrote it.
     package private(set) var archived: (time: Timestamp, cluster: UInt64?)?
 
@@ -44,12 +46,12 @@ package struct Past {
 
     private static func read(_ source: StateSource, at revision: Int64?, _ range: KeyRange) throws -> Past {
         var sorter = RecordSorter()
-        let held = try source.forEachChange(upTo: revision ?? .max) { bytes in
+        let (held, peerURLs) = try source.forEachChange(upTo: revision ?? .max) { bytes in
             let record = try Pair(serializedBytes: bytes)
             if range.contains(record.key) { try sorter.add(record) }
         }
         if let revision, !held.contains(revision) { throw UndoError.notInBackup(revision, holds: held) }
-        return Past(revision: revision ?? held.upperBound, stored: try sorter.finish())
+        return Past(revision: revision ?? held.upperBound, stored: try sorter.finish(), peerURLs: peerURLs)
     }
 }
 
@@ -76,6 +78,9 @@ final class CheckedCursor: PairCursor {
     private let stored: any PairCursor
     private let revision: Int64
     private var live: PageCursor?
+
+    /// Whether the cluster has had all pairs so far at that revision.
+    var isProven: Bool { live != nil }
 
     init(_ stored: any PairCursor, against keys: LiveKeys, at revision: Int64) {
         (self.stored, self.revision) = (stored, revision)

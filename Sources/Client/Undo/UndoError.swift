@@ -18,6 +18,8 @@ package enum UndoError: Error, CustomStringConvertible {
     /// The archive ends before the time, and the cluster has gone on to `newest`.
     case afterArchive(Timestamp, end: Moment, newest: Int64)
     case otherCluster
+    /// Nothing ties a backup to the cluster. These are the peer URLs in it.
+    case otherMembers([String])
     /// A file has another state at this revision than the cluster had.
     case otherHistory(Int64, key: [UInt8])
     case changesCompacted(Int64)
@@ -48,6 +50,9 @@ package enum UndoError: Error, CustomStringConvertible {
             "the archive ends at revision \(end.revision) (\(end.time)), before \(time), and the cluster "
                 + "is at revision \(newest): give a newer archive, or --to-revision"
         case .otherCluster: "the archive was written by a cluster with another id" + Self.onlyCreating
+        case .otherMembers(let urls):
+            "the backup is of a cluster with other members (\(urls.joined(separator: ",").oneLine))"
+                + Self.onlyCreating
         case .otherHistory(let revision, let key):
             "the file is not from the past of this cluster: at revision \(revision) they differ in "
                 + goQuoted(key) + Self.onlyCreating

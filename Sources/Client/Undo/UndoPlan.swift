@@ -27,12 +27,18 @@ package struct UndoPlan {
         for case let revision? in own {
             guard 1 <= revision, revision <= newest else { throw UndoError.future(revision, newest: newest) }
         }
-        var earlier = past.stored ?? PageCursor(keys, at: toRevision, whenCompacted: .compacted(toRevision))
-        if past.stored != nil, !scope.keepsNewer {
-            if let origin = past.archived, origin.cluster != header.clusterID { throw UndoError.otherCluster }
-            earlier = CheckedCursor(earlier, against: keys, at: toRevision)
+        let earlier = past.stored ?? PageCursor(keys, at: toRevision, whenCompacted: .compacted(toRevision))
+        guard past.stored != nil, !scope.keepsNewer else {
+            try await compare(earlier, at: toRevision, scope, isStored: past.stored != nil)
+            return
         }
-        try await compare(earlier, at: toRevision, scope, isStored: past.stored != nil)
+        if let origin = past.archived, origin.cluster != header.clusterID { throw UndoError.otherCluster }
+        let checked = CheckedCursor(earlier, against: keys, at: toRevision)
+        let sharesKey = try await compare(checked, at: toRevision, scope, isStored: true)
+        // A backup has no cluster id. Members get new ids when they are replaced, but mostly keep their URLs.
+        guard past.archived == nil, !checked.isProven, !sharesKey, !past.peerURLs.isEmpty else { return }
+        let present = try await keys.client.members().flatMap(\.peerURLs)
+        if !present.contains(where: past.peerURLs.contains) { throw UndoError.otherMembers(past.peerURLs) }
     }
 
     /// Makes the plan of an import into `prefix`, whose range `keys` must be. Keys that the file lacks are
@@ -66,19 +72,26 @@ package struct UndoPlan {
         }
     }
 
-    private mutating func compare(
+    /// Returns whether both have a key with the same value of the same revision.
+    @discardableResult private mutating func compare(
         _ earlier: any PairCursor, at toRevision: Int64, _ scope: UndoScope, isStored: Bool
-    ) async throws {
+    ) async throws -> Bool {
         var both = try await PairJoin(earlier, PageCursor(keys, at: seenRevision, whenCompacted: .outdated))
         var (leases, deletions) = (LeaseCache(keys.client), nil as Deletions?)
+        var sharesKey = false
         while let (old, new, pair) = try await both.next() {
+            if let old, old.modRevision == new?.modRevision, old.value == new?.value { sharesKey = true }
             guard old?.value != new?.value || old?.lease != new?.lease else {
                 sameCount += 1
                 continue
             }
             var action = new.map { scope.action(for: $0, existed: old != nil) } ?? .create
-            // In one history a key that was not written since a revision is the same at that revision.
-            if isStored, action.writes, let new, new.modRevision <= toRevision {
+            // In one history a key that was not written since a revision is the same at that revision, and
+            // one that is older was created at the same time.
+            if isStored, action.writes, let new,
+                new.modRevision <= toRevision
+                    || new.createRevision <= toRevision && new.createRevision != old?.createRevision
+            {
                 throw UndoError.otherHistory(toRevision, key: Array(new.key))
             }
             if action == .create, let revisions = scope.revisions {
@@ -92,6 +105,7 @@ package struct UndoPlan {
             if action == .create, pair.lease != 0, !scope.includesLeased { action = .leased }
             try add(action, key: pair.key, old: old ?? Pair(), new: new ?? Pair())
         }
+        return sharesKey
     }
 
     /// A step takes two records of the spool: its `pair` and its `present`.

@@ -46,7 +46,7 @@ extension Node {
             count(vote: true, of: settings.id)
             if role != .preCandidate { return }
         } else {
-            send(.voteResponse(isGranted: true), to: settings.id, revealing: .ballot)
+            sendVote(isGranted: true, to: settings.id, endingAt: log.lastID)
         }
         for member in roster.progress where isRival(member.id) {
             switch kind {
@@ -72,15 +72,15 @@ extension Node {
     }
 
     private mutating func becomeCandidate() {
-        reset(to: Term(term.rawValue + 1))
+        reset(to: nextTerm)
         role = .candidate
         vote = settings.id
     }
 
     /// Takes an answer in the present election. Only the first answer of a member counts.
-    mutating func count(vote isGranted: Bool, of member: MemberID) {
+    mutating func count(vote isGranted: Bool, of member: MemberID, with memory: VoterMemory? = nil) {
         guard let place = roster.place(of: member) else { return }
-        if roster[place].vote == nil { roster[place].vote = isGranted }
+        if roster[place].vote == nil { (roster[place].vote, roster[place].memory) = (isGranted, memory) }
         switch roster.tally(\.vote) {
         case .pending:
             break
@@ -99,7 +99,7 @@ extension Node {
             vote = message.from
             clock.sinceContact = 0
         }
-        send(.voteResponse(isGranted: isGranted), to: message.from, revealing: .ballot)
+        sendVote(isGranted: isGranted, to: message.from, endingAt: last)
     }
 
     mutating func answerPreVote(_ message: Message, last: EntryID) {

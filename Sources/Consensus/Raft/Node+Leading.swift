@@ -1,6 +1,7 @@
 extension Node {
     mutating func becomeLeader() {
         invariant(role == .candidate, "A member became leader without an election.")
+        let isAfterLoss = isElectedAfterLoss
         reset(to: term)
         role = .leader
         clock.sinceCluster = 0
@@ -10,6 +11,7 @@ extension Node {
         // Any entry that may not be applied yet can be a configuration change.
         leading.pendingConfigurationIndex = log.last
         if let place = roster.place(of: settings.id) { _ = roster[place].acknowledge(log.persisted) }
+        if isAfterLoss { append(data: afterLoss.entry, kind: .normal) }
         // Entries of earlier terms are committed together with the first one of this term behind them (Raft
         // §5.4.2).
         append(data: [], kind: .normal)

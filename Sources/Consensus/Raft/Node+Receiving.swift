@@ -73,7 +73,7 @@ extension Node {
         case .preVote(let last):
             answerPreVote(message, last: last)
         case .voteResponse(let isGranted):
-            if role == .candidate { count(vote: isGranted, of: message.from) }
+            if role == .candidate { count(vote: isGranted, of: message.from, with: message.remarks.memory) }
         case .preVoteResponse(let isGranted):
             if role == .preCandidate { count(vote: isGranted, of: message.from) }
         case .append, .heartbeat, .snapshot:

@@ -68,6 +68,8 @@ extension Node {
         self.healing?.amnesia = .entries(through: furthest)
         abandonedAfter = furthest.index
         // It may have voted in any term that a voter has told.
-        becomeFollower(term: Term(max(term, healing.formerTerm).rawValue + 1), leader: nil)
+        let former = max(term, healing.formerTerm, furthest.term)
+        lossThrough = max(former, lossThrough ?? former)
+        becomeFollower(term: max(Term(former.rawValue + 1), afterLoss.term), leader: nil)
     }
 }

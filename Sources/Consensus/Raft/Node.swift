@@ -2,7 +2,7 @@
 ///
 /// Order of reading: this file (state, time, settling), `Node+Receiving` (the term rules), `Node+Elections`,
 /// `Node+Following`, `Node+Leading`, `Node+Replicating`, `Node+CatchUp`, `Node+Reading`, `Node+Membership`,
-/// `Node+Receipts`, `Node+DurableIndex`, `Node+Healing`.
+/// `Node+Receipts`, `Node+DurableIndex`, `Node+Healing`, `Node+LostEntries`.
 ///
 /// Invariants:
 /// 1. No message leaves before the term, vote or entries it promises are durable (`Outbox`).
@@ -36,6 +36,10 @@ package struct Node: Sendable {
     var healing: Healing?
     /// See `Stalemate`.
     var abandonedAfter: LogIndex?
+    /// Set while logs that end in this term or before may lack entries which this member has acknowledged.
+    var lossThrough: Term?
+    /// The driver keeps it up to date while there is no leader.
+    package var afterLoss = AfterLoss()
     /// What keeps this member from the work of a leader.
     var impediment: Impediment?
     /// What the driver wants the other members to know.
@@ -65,7 +69,7 @@ package struct Node: Sendable {
             isSoleVoter: origin.configuration.isSoleVoter(settings.id), first: origin.log.first,
             last: origin.log.last, durable: min(origin.log.committed, origin.log.persisted))
         if case .restart(let restart) = start {
-            clock.quietTicks = settings.quietTicks
+            (clock.quietTicks, lossThrough) = (settings.quietTicks, restart.lossThrough)
             healing = restart.amnesia.map { Healing($0, restart.remains, term: origin.term) }
             status.healing = healingStage
         }

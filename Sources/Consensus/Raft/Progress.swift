@@ -57,6 +57,8 @@ struct Progress {
     var confirmedRound: UInt64 = 0
     /// The answer of the member in the present election.
     var vote: Bool?
+    /// What it has told with its vote.
+    var memory: VoterMemory?
 
     init(id: MemberID, next: LogIndex, inflights: Inflights) {
         self.id = id

@@ -1,5 +1,5 @@
-/// What a member adds to its heartbeats, and to its responses to a leader. Only `askerTerm` and
-/// `durable` are promises. etcd and releases before 1.3.0 make none, and ignore those of others.
+/// What a member adds to its heartbeats, and to its responses to a leader. Only `askerTerm`, `durable`
+/// and `memory` are promises. etcd and releases before 1.3.0 make none, and ignore those of others.
 package struct Remarks: Equatable, Sendable {
     /// From a leader: a member that gets a snapshot needs the entries behind this index. The followers keep
     /// them too, in case one of them leads next.
@@ -40,6 +40,8 @@ package struct Remarks: Equatable, Sendable {
     package var durable: LogIndex?
     /// From a follower: it would.
     package var takesDurable = false
+    /// On a vote.
+    package var memory: VoterMemory?
 
     package init(claim: LogIndex? = nil, incomingSnapshot: LogIndex? = nil, stallTicks: UInt64 = 0) {
         (self.claim, self.incomingSnapshot, self.stallTicks) = (claim, incomingSnapshot, stallTicks)

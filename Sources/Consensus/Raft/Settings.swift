@@ -90,6 +90,9 @@ extension Node {
         package var amnesia: Amnesia?
         /// It counts only with `amnesia`.
         package var remains = Remains()
+        /// Set if the member goes on although it may lack committed entries (`Node+LostEntries`). Only logs
+        /// that end in a later term have accounted for that.
+        package var lossThrough: Term?
 
         package init(
             hardState: HardState, compacted: EntryID, entries: [Entry], applied: SnapshotMetadata

@@ -75,6 +75,8 @@ extension Replica {
         case snapshotFailed
         /// A snapshot is needed as soon as possible, however few entries were applied since the last one.
         case snapshotDemanded
+        /// See `Node.settleLoss`.
+        case lossSettled
         /// This impediment keeps the member from the work of a leader. Nil means that there is none any more.
         case impeded(Impediment?)
         /// Counts ticks as passed without a leader (initial-election-tick-advance).

@@ -74,6 +74,7 @@ package struct Replica: Sendable {
         case .snapshotDemanded: snapshots.demand()
         case .impeded(let impediment): node.impede(impediment, into: &effects.node)
         case .advanceElection(let ticks): node.advanceElection(by: ticks)
+        case .lossSettled: node.settleLoss()
         }
         settle(into: &effects)
     }
@@ -122,6 +123,11 @@ package struct Replica: Sendable {
     package var remarks: Remarks {
         get { node.remarks }
         set { node.remarks = newValue }
+    }
+
+    package var afterLoss: AfterLoss {
+        get { node.afterLoss }
+        set { node.afterLoss = newValue }
     }
 
     package func checkInvariants() { node.checkInvariants() }

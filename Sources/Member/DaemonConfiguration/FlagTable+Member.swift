@@ -143,6 +143,6 @@ extension FlagTable {
             "Never sync files: a crash of the machine loses data."),
         Flag(
             "force-new-cluster", .boolean(\.configuration.cluster.forceNewCluster),
-            "Make this member a cluster of its own, with its data."),
+            "Make this member a cluster of its own, with its data. It acts once."),
     ]
 }

@@ -28,14 +28,19 @@ package final class MemberLinks: Sendable {
     package let engine: EngineLink
     /// The source of request ids. An id names the thread that gets the answer.
     package let boot: RequestIDs.Boot
+    /// See `Boot.bumpMark`.
+    package let bumpMark: BumpMark?
+    /// The last entry that the database had at the start.
+    let startIndex: LogIndex
 
     package init(
-        _ settings: MemberSettings, _ store: MemberStore, on volume: Volume, isHealing: Bool, pacer: Pacer,
-        boot: RequestIDs.Boot, in surroundings: Surroundings
+        _ settings: MemberSettings, _ store: MemberStore, on volume: Volume, after booted: borrowing Boot,
+        pacer: Pacer, boot: RequestIDs.Boot, in surroundings: Surroundings
     ) throws(NetError) {
         (self.settings, self.store, self.volume, self.boot) = (settings, store, volume, boot)
         status = MemberStatus(loopCount: settings.loopCount)
-        status.set(.healing, isHealing)
+        (bumpMark, startIndex) = (booted.bumpMark, booted.state.consistentIndex)
+        status.set(.healing, booted.isHealing)
         status.isStateUnproved = volume.directory.hasKeptState(on: volume.disk)
         switchboard = try Switchboard(
             loopCount: settings.loopCount, passwordThreads: settings.passwordThreads,
@@ -77,17 +82,5 @@ package final class MemberLinks: Sendable {
             auth: store.auth, metrics: metrics, boot: boot, clock: switchboard.surroundings.now)
         context.proposed = backlogs.pacer.proposed
         return context
-    }
-
-    /// Has to be called when the cluster knows this member, which it is told only by a member that is whole.
-    /// It waits for the disk.
-    package func endHealing() {
-        guard status.health.fault == .healing else { return }
-        volume.directory.endHealing(
-            abandonedAfter: status.stalemate.abandonedAfter, on: volume.disk, logger: logger)
-        // The new log begins at a state of which there may be no file, and a rebuild would need one.
-        switchboard.deliver(.event(.snapshotDemanded), to: switchboard.replica)
-        status.set(.healing, false)
-        logger.info("the member has healed")
     }
 }

@@ -8,6 +8,8 @@ import Time
 /// All that the drivers take from outside of the member, besides the sleep of their threads.
 package struct Surroundings: Sendable {
     package let now: @Sendable () -> MonotonicTime
+    /// Microseconds since 1970. It may be wrong or jump, so only a `RevisionBump` goes by it.
+    let timeOfDay: @Sendable () -> Int64
     /// Whether a read of the database may wait for the disk.
     let isDatabaseCold: @Sendable () -> Bool
     /// Ends the member. The daemon's does not return. If it does, the driver drops what it was about to send.
@@ -18,11 +20,12 @@ package struct Surroundings: Sendable {
     let witness: (any Witness)?
 
     package init(
-        now: @escaping @Sendable () -> MonotonicTime, isDatabaseCold: @escaping @Sendable () -> Bool,
+        now: @escaping @Sendable () -> MonotonicTime, timeOfDay: @escaping @Sendable () -> Int64,
+        isDatabaseCold: @escaping @Sendable () -> Bool,
         fail: @escaping @Sendable (MemberFailure) -> Void, logger: Logger, metrics: ServerMetrics,
         witness: (any Witness)? = nil
     ) {
-        (self.now, self.isDatabaseCold, self.fail) = (now, isDatabaseCold, fail)
+        (self.now, self.timeOfDay, self.isDatabaseCold, self.fail) = (now, timeOfDay, isDatabaseCold, fail)
         (self.logger, self.metrics, self.witness) = (logger, metrics, witness)
     }
 }

@@ -120,6 +120,7 @@ package enum Daemon {
         let isAutomatic = configuration.cluster.initialState == .auto
         let booted = try booter.boot(
             listener: isAutomatic ? StartListener(sockets, configuration, security, log: log) : nil)
+        try DirectoryWatch.open(directory)
         signals.started()
         let healing = try HealingThread(
             directory: directory, identity: booted.metadata, mayRestart: configuration.mayHeal,
@@ -132,10 +133,10 @@ package enum Daemon {
             sockets: sockets, security: security, healing: healing, proof: booter.recovery.proof,
             rootPassword: rootPassword)
         try member.startLoops(budget: budget)
-        try member.directoryWatch.start(for: member)
+        try DirectoryWatch(directory).start(for: member)
         try member.start(booted, budget: budget.forPeers) {
             member.ending.serves()
-            member.links.endHealing()
+            member.links.endRecovery()
             member.links.switchboard.tellLoops(.serve)
             logger.info("ready to serve client requests")
             sockets.logServing(to: logger)

@@ -11,7 +11,7 @@ extension Cluster {
         if member.etcdVersion != nil || members[to].etcdVersion != nil {
             // etcd neither makes nor reads these promises.
             (message.remarks.askerTerm, message.remarks.durable) = (nil, nil)
-            message.remarks.takesDurable = false
+            (message.remarks.takesDurable, message.remarks.memory) = (false, nil)
         }
         let isCalm = phase.isCalm
         let arrivals = network.arrivals(

@@ -41,14 +41,26 @@ extension Supervisor {
         }
     }
 
+    /// A member of another cluster, or of another history of this one, takes this one for its peer.
+    package struct Call: Sendable {
+        let clusterID: UInt64
+        /// The peer URLs of the caller.
+        let urls: [String]
+        /// The member that it expects here.
+        let member: MemberID
+
+        package init(ofCluster id: UInt64, from urls: [String], to member: MemberID) {
+            (clusterID, self.urls, self.member) = (id, urls, member)
+        }
+    }
+
     package enum Input {
         case tick
         /// Ends a `probe`, and has a report for each of its URLs.
         case reports([String: PeerReport])
         /// A member without data has probed this one.
         case asked
-        /// A member of another cluster takes this one for its peer.
-        case called(byCluster: UInt64, from: [String])
+        case called(Call)
         /// Ends a `change`. It has the reason if that was refused.
         case changed(refusal: String?)
         /// Ends a `request`, at the latest after the request timeout.

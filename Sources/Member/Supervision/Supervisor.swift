@@ -131,10 +131,11 @@ package struct Supervisor {
         switch input {
         case .tick: tick(state, at: now, into: &actions)
         case .reports(let responses):
+            bootstrap.judge(responses, state, at: now)
             reports.enter(responses, for: state.provenance)
             endRound(state, at: now, into: &actions)
         case .asked: reconfiguration.asked(at: now)
-        case .called(let cluster, let urls): reports.noteCall(ofCluster: cluster, from: urls, at: now)
+        case .called(let call): take(call, state, at: now)
         case .changed(let refusal): reconfiguration.changed(refusal: refusal)
         case .requested(let succeeded):
             housekeeping.ended(succeeded: succeeded, at: now)
@@ -149,8 +150,15 @@ package struct Supervisor {
         case .defragmented(let succeeded): reclaiming?.defragmented(succeeded: succeeded, at: now)
         }
         guard checks.allowsServing else { return }
-        let mayBeReady = housekeeping.isPublished && bootstrap.review(reports, state, at: now)
+        let mayBeReady = housekeeping.isPublished && bootstrap.allowsServing(state, at: now)
         housekeeping.step(state, mayBeReady: mayBeReady, at: now, into: &actions)
+    }
+
+    private mutating func take(_ call: Call, _ state: MemberState, at now: MonotonicTime) {
+        bootstrap.take(call, state, at: now)
+        // `Diagnosis` finds the other histories of this cluster by its own probes.
+        guard call.clusterID != state.clusterID else { return }
+        reports.noteCall(ofCluster: call.clusterID, from: call.urls, at: now)
     }
 
     private func needsVersions(_ state: MemberState) -> Bool {
@@ -185,16 +193,18 @@ package struct Supervisor {
     ) {
         let purpose = purpose(state, at: now)
         let machines = reconfiguration.machines(state, at: now)
+        // Until it has applied its WAL, a member with keys looks like a new one.
+        let strangers = housekeeping.isPublished ? bootstrap.urls : []
         let members: [ClusterMember] =
             switch purpose {
             case .departure, .decision, .diagnosis: state.others
             case .successorOfLeader: state.leadingPeer.map { [$0] } ?? []
             case .invitation: []
             }
-        let urls = members.flatMap(\.peerURLs) + machines.flatMap(\.urls)
+        let urls = members.flatMap(\.peerURLs) + machines.flatMap(\.urls) + strangers
         // The rules of a member that is alone judge a round without probes.
         guard purpose.includesAllMembers || !urls.isEmpty else { return }
-        let isNewcomerWaiting = reconfiguration.isAsked(at: now) || !machines.isEmpty
+        let isNewcomerWaiting = reconfiguration.isAsked(at: now) || !machines.isEmpty || !strangers.isEmpty
         let interval =
             purpose == .diagnosis && !isNewcomerWaiting ? Diagnosis.interval : PeerReports.probeInterval
         if let lastRoundBegan, now - lastRoundBegan < interval { return }

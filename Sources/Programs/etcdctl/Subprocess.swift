@@ -5,10 +5,8 @@ import Terminal
 /// A `ChildProcess` for which a task waits.
 enum Subprocess {
     /// Runs it to its end, and answers its status; 128 and more: the signal that ended it. `variables` are
-    /// added to ours, as `NAME=value`. If the task is cancelled, the program has `grace` to end.
-    static func run(_ arguments: [[UInt8]], variables: [[UInt8]], grace: Duration = .seconds(1))
-        async throws(Exit) -> Int32
-    {
+    /// added to ours, as `NAME=value`. If the task is cancelled, the program has a second to end.
+    static func run(_ arguments: [[UInt8]], variables: [[UInt8]]) async throws(Exit) -> Int32 {
         let child: ChildProcess
         do throws(Failure) { child = try ChildProcess(arguments, variables: variables) } catch {
             throw Exit(.error, error.description)
@@ -17,7 +15,9 @@ enum Subprocess {
         let status = await withTaskCancellationHandler {
             await onThread { child.wait() }
         } onCancel: {
-            ending.withLock { $0 = Task { await onThread { child.end(within: grace) } } }
+            ending.withLock {
+                $0 = Task { await onThread { ProcessFamily(of: [child.id]).end(within: .seconds(1)) } }
+            }
         }
         // What the program has started may outlive it.
         await ending.withLock { $0 }?.value
@@ -25,7 +25,7 @@ enum Subprocess {
     }
 
     /// A task that blocks would keep another from renewing a lease.
-    private static func onThread<Value: Sendable>(_ body: @escaping @Sendable () -> Value) async -> Value {
+    static func onThread<Value: Sendable>(_ body: @escaping @Sendable () -> Value) async -> Value {
         await withCheckedContinuation { continuation in
             do throws(NetError) {
                 _ = try Thread(name: "wait") { continuation.resume(returning: body()) }

@@ -13,6 +13,8 @@ private func run(_ line: [[UInt8]]) async {
     }
 }
 
+LockKeeper.keepIfAsked(Etcdctl.arguments())
+
 // By itself glibc raises these bounds to 32 and 64 MiB. A task moves from thread to thread, and the arena of
 // each would then keep the memory of a large decoded response.
 mallopt(M_MMAP_THRESHOLD, 4 << 20)

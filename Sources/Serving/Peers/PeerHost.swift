@@ -27,12 +27,13 @@ package protocol PeerHost: AnyObject {
     /// `id` said (403 to a message, 410 to a stream) that this member was removed from the cluster for good.
     /// It is called once for each member that says so. This member has to stop.
     func removed(by id: MemberID)
-    /// A member of another cluster, which has these peer URLs, has asked for a stream and was refused.
-    func called(byCluster id: UInt64, from urls: [String])
+    /// A member of another cluster or history, which has these peer URLs, has asked `member` for a stream and
+    /// was refused.
+    func called(byCluster id: UInt64, from urls: [String], as member: MemberID)
 }
 
 extension PeerHost {
     package func receiving(snapshot index: LogIndex?, idle: Duration) {}
     package func connected(to members: Set<MemberID>) {}
-    package func called(byCluster id: UInt64, from urls: [String]) {}
+    package func called(byCluster id: UInt64, from urls: [String], as member: MemberID) {}
 }

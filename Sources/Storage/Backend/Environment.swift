@@ -1,5 +1,6 @@
 import CLMDB
 import CPlatform
+import FileOwner
 import Glibc
 import Invariants
 import Pacing
@@ -262,6 +263,9 @@ package final class Environment: Sendable {
         }
     }
 
+    /// Where the file is now. An operator may have moved its folder, and put another at `path`.
+    var place: String { OpenedFolders.resolve(path) }
+
     /// A new file in the newest format with the records of the last commit, each verified on its way.
     package func rewritten(_ compression: ValueCompression?) throws(BackendError) -> Successor {
         var load = try BulkLoad(replacing: path, compression: compression)
@@ -286,7 +290,7 @@ package final class Environment: Sendable {
         with successor: consuming Successor, hasSameRecords: Bool, swap: (_ exchange: () -> Void) -> Void
     ) throws(BackendError) {
         let (old, new) = (generation, successor.generation)
-        try successor.place(over: path)
+        try successor.place(over: place)
         func exchange() { current.withLock { $0 = new } }
         swap { hasSameRecords ? exchange() : holds.leave(old, by: exchange) }
         MapFaults.follow(new)

@@ -1,9 +1,10 @@
+import FileOwner
 import Glibc
 
 /// A name beside `path` for a file that is being written; `removeLeftovers` knows its form. etcd and its
 /// `etcdctl backup` would delete a `db.tmp*`, the name in earlier releases, even while the member runs.
 func temporaryPath(for path: String) -> String {
-    path + ".new." + String(UInt64.random(in: .min ... .max), radix: 16)
+    OpenedFolders.resolve(path) + ".new." + String(UInt64.random(in: .min ... .max), radix: 16)
 }
 
 /// Removes what an interrupted defragmentation or restore left beside `path`.

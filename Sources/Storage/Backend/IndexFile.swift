@@ -86,7 +86,7 @@ extension Environment {
     /// Leaves the index for the next opening, and returns whether it could. No commit may follow.
     package func saveIndex(_ index: [UInt8]) -> Bool {
         guard let ledger = ledgerBytes else { return false }
-        return IndexFile(content: index, ledger: ledger).write(beside: path)
+        return IndexFile(content: index, ledger: ledger).write(beside: place)
     }
 
     /// Returns, once, what `saveIndex` has left for exactly the present state.
@@ -96,7 +96,7 @@ extension Environment {
     }
 
     /// Frees the space of a saved index, which the first commit makes useless.
-    package func removeSavedIndex() { unsafe unlink(IndexFile.path(beside: path)) }
+    package func removeSavedIndex() { unsafe unlink(IndexFile.path(beside: place)) }
 
     /// Nil in format 1, which has no ledger.
     private var ledgerBytes: [UInt8]? {

@@ -39,14 +39,15 @@ package final class SystemDisk: Disk {
 
     package func open(_ path: String, _ access: FileAccess) throws(DiskError) -> OpenFile {
         let result: Int32
+        let place = OpenedFolders.resolve(path)
         switch access {
-        case .read: result = unsafe platform_open(path, O_RDONLY, 0)
-        case .readWrite: result = unsafe platform_open(path, O_RDWR, 0)
+        case .read: result = unsafe platform_open(place, O_RDONLY, 0)
+        case .readWrite: result = unsafe platform_open(place, O_RDWR, 0)
         case .create(let permissions):
-            result = unsafe platform_open(path, O_RDWR | O_CREAT | O_TRUNC, permissions)
+            result = unsafe platform_open(place, O_RDWR | O_CREAT | O_TRUNC, permissions)
             // A file that was there keeps its mode otherwise. Some file systems have no modes and refuse.
             if result >= 0 { _ = fchmod(result, permissions) }
-            if result >= 0, isForOwners { leaveToOwner(path) }
+            if result >= 0, isForOwners { leaveToOwner(place) }
         }
         guard result >= 0 else { throw DiskError(.open, path: path, errno: -result) }
         return OpenFile(descriptor: result, path: path)
@@ -176,7 +177,7 @@ package final class SystemDisk: Disk {
     }
 
     package func list(_ directory: String) throws(DiskError) -> [String]? {
-        guard let stream = unsafe opendir(directory) else {
+        guard let stream = unsafe opendir(OpenedFolders.resolve(directory)) else {
             if errno == ENOENT { return nil }
             throw DiskError(.list, path: directory, errno: errno)
         }
@@ -196,42 +197,48 @@ package final class SystemDisk: Disk {
     }
 
     package func createDirectory(_ path: String) throws(DiskError) {
-        guard unsafe mkdir(path, 0o700) == 0 else {
+        guard unsafe mkdir(OpenedFolders.resolve(path), 0o700) == 0 else {
             throw DiskError(.createDirectory, path: path, errno: errno)
         }
         if isForOwners { leaveToOwner(path) }
     }
 
     package func rename(_ from: String, to: String) throws(DiskError) {
-        guard unsafe Glibc.rename(from, to) == 0 else {
+        guard unsafe Glibc.rename(OpenedFolders.resolve(from), OpenedFolders.resolve(to)) == 0 else {
             throw DiskError(.rename, path: from, errno: errno)
         }
     }
 
     package func link(_ from: String, to: String) throws(DiskError) {
-        guard unsafe Glibc.link(from, to) == 0 else { throw DiskError(.link, path: from, errno: errno) }
+        guard unsafe Glibc.link(OpenedFolders.resolve(from), OpenedFolders.resolve(to)) == 0 else {
+            throw DiskError(.link, path: from, errno: errno)
+        }
     }
 
     package func identity(_ path: String) throws(DiskError) -> FileIdentity {
         var status = stat()
-        guard unsafe stat(path, &status) == 0 else { throw DiskError(.identity, path: path, errno: errno) }
+        guard unsafe stat(OpenedFolders.resolve(path), &status) == 0 else {
+            throw DiskError(.identity, path: path, errno: errno)
+        }
         return FileIdentity(
             node: UInt64(status.st_ino), nameCount: Int(status.st_nlink), size: UInt64(status.st_size),
             device: UInt64(status.st_dev))
     }
 
     package func remove(_ path: String) throws(DiskError) {
-        guard unsafe unlink(path) == 0 else { throw DiskError(.remove, path: path, errno: errno) }
+        guard unsafe unlink(OpenedFolders.resolve(path)) == 0 else {
+            throw DiskError(.remove, path: path, errno: errno)
+        }
     }
 
     package func removeDirectory(_ path: String) throws(DiskError) {
-        guard unsafe rmdir(path) == 0 else {
+        guard unsafe rmdir(OpenedFolders.resolve(path)) == 0 else {
             throw DiskError(.removeDirectory, path: path, errno: errno)
         }
     }
 
     package func syncDirectory(_ path: String) throws(DiskError) {
-        let descriptor = unsafe platform_open(path, O_RDONLY | O_DIRECTORY, 0)
+        let descriptor = unsafe platform_open(OpenedFolders.resolve(path), O_RDONLY | O_DIRECTORY, 0)
         guard descriptor >= 0 else {
             throw DiskError(.syncDirectory, path: path, errno: -descriptor)
         }

@@ -183,7 +183,7 @@ extension Flusher {
     private func begin(_ compaction: Compaction) -> CompactionScan {
         let (index, blank, due) = keyspace.lock.write {
             (
-                keyspace.index, keyspace.blankRevisions.last,
+                keyspace.index, keyspace.lastBlank(through: compaction.revision),
                 keyspace.index.takeSuperseded(through: compaction.revision)
             )
         }

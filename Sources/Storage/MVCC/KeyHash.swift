@@ -93,7 +93,7 @@ extension Keyspace {
             let revision = revision > 0 ? revision : current
             let view = try LongView(self, records)
             hold = needed.hold(revision)
-            begun = (revision, compacted, index, blankRevisions.last)
+            begun = (revision, compacted, index, lastBlank(through: revision))
             return view
         }
         guard let (revision, compacted, index, blank) = begun, let hold else {
@@ -104,9 +104,12 @@ extension Keyspace {
         return try hash(view, index, rule, with: [])
     }
 
-    /// The rule for a hash of `index`, whose last blank record is `blank`. The caller must not hold the lock.
+    /// The caller must hold the lock.
+    func lastBlank(through revision: Int64) -> Int64? { blankRevisions.last { $0 <= revision } }
+
+    /// The rule for a hash of `index`, whose `lastBlank` is `blank`. The caller must not hold the lock.
     func hashRule(at revision: Int64, compacted: Int64, _ index: KeyIndex, blank: Int64?) -> HashRule {
-        let isKeepEmpty = (blank ?? .max) > revision && !hasLive(in: index, at: revision)
+        let isKeepEmpty = blank == nil && !hasLive(in: index, at: revision)
         return HashRule(revision: revision, compacted: compacted, isKeepEmpty: isKeepEmpty)
     }
 
@@ -118,7 +121,7 @@ extension Keyspace {
         var hash = KeyHash(rule)
         var deleted = deleted[...]
         var damage: MVCCError? = nil
-        let blank = lock.read { blankRevisions.last }
+        let blank = lock.read { lastBlank(through: rule.revision) }
         try unsafe view.forEach(through: rule.revision) { record in
             let (key, revision) = unsafe (record.key, record.key.revision)
             while let first = deleted.first, first.revision < revision {

@@ -21,7 +21,7 @@ package struct KeyspaceReplacement: ~Copyable {
     package func read() throws(BackendError) -> ReadTransaction { try successor.read() }
 }
 
-/// How often the state was replaced since the start, and the revision after the last time.
+/// How often the state was replaced or bumped since the start, and the revision after the last time.
 struct Succession {
     var number = 0
     /// The current revision right after the last replacement.

@@ -16,27 +16,42 @@ package struct ChildProcess: Sendable {
     /// Runs a program that reads all of `input` before it prints much, and returns what it has printed on
     /// standard output. It needs no file, so it works in a container whose root cannot be written.
     package static func run(_ words: [String], input: String) throws(Failure) -> (Int32, [UInt8]) {
+        let (child, socket) = try connected(words.map { Array($0.utf8) }, at: [STDIN_FILENO, STDOUT_FILENO])
+        defer { close(socket) }
+        if running.withLock({ $0?.insert(child.id) }) == nil { kill(child.id, SIGKILL) }
+        // If the program ends without reading, its status says why. The kernel copies during the calls.
+        _ = unsafe send(socket, input, input.utf8.count, Int32(MSG_NOSIGNAL))
+        shutdown(socket, Int32(SHUT_WR))
+        let output = output(of: socket)
+        let status = child.wait()
+        while running.withLock({ $0?.remove(child.id) }) == nil { pause() }
+        return (status, output)
+    }
+
+    /// Starts a program that has a socket as these descriptors. The caller has to close the other end.
+    package static func connected(
+        _ arguments: [[UInt8]], variables: [[UInt8]] = [], at targets: [Int32] = [STDIN_FILENO]
+    ) throws(Failure) -> (child: ChildProcess, socket: Int32) {
         var ends: [Int32] = [0, 0]
         // The descriptors are written during the call.
         guard unsafe socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0
         else {
             throw Failure("socketpair: errno \(errno)")
         }
-        defer { close(ends[0]) }
-        let child: ChildProcess
+        defer { close(ends[1]) }
         do {
-            defer { close(ends[1]) }
-            child = try ChildProcess(words.map { Array($0.utf8) }, variables: [], channel: ends[1])
+            return (try ChildProcess(arguments, variables: variables, channel: (ends[1], targets)), ends[0])
+        } catch {
+            close(ends[0])
+            throw error
         }
-        if running.withLock({ $0?.insert(child.id) }) == nil { kill(child.id, SIGKILL) }
-        // If the program ends without reading, its status says why. The kernel copies during the calls.
-        _ = unsafe send(ends[0], input, input.utf8.count, Int32(MSG_NOSIGNAL))
-        shutdown(ends[0], Int32(SHUT_WR))
+    }
+
+    /// Reads a socket until its other end is closed.
+    package static func output(of socket: Int32) -> [UInt8] {
         var (output, chunk) = ([UInt8](), [UInt8](repeating: 0, count: 1 << 16))
-        while case let count = unsafe read(ends[0], &chunk, 1 << 16), count > 0 { output += chunk[..<count] }
-        let status = child.wait()
-        while running.withLock({ $0?.remove(child.id) }) == nil { pause() }
-        return (status, output)
+        while case let count = unsafe read(socket, &chunk, 1 << 16), count > 0 { output += chunk[..<count] }
+        return output
     }
 
     /// Ends the programs of `run`, and waits for them. `run` never returns after this, so that nobody takes
@@ -45,12 +60,13 @@ package struct ChildProcess: Sendable {
         for id in running.withLock({ $0.take() }) ?? [] where kill(id, SIGTERM) == 0 { waitpid(id, nil, 0) }
     }
 
-    /// `channel` becomes the standard input and output.
-    private init(_ arguments: [[UInt8]], variables: [[UInt8]], channel: Int32?) throws(Failure) {
+    private init(
+        _ arguments: [[UInt8]], variables: [[UInt8]], channel: (socket: Int32, targets: [Int32])?
+    ) throws(Failure) {
         var actions = unsafe posix_spawn_file_actions_t()
         unsafe posix_spawn_file_actions_init(&actions)
-        if let channel {
-            for target: Int32 in 0...1 { unsafe posix_spawn_file_actions_adddup2(&actions, channel, target) }
+        if let (socket, targets) = channel {
+            for target in targets { unsafe posix_spawn_file_actions_adddup2(&actions, socket, target) }
         } else {
             unsafe posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
         }
@@ -71,7 +87,7 @@ package struct ChildProcess: Sendable {
         var words = unsafe Self.copies(of: arguments)
         var settings = unsafe Self.copies(of: environment)
         defer {
-            for unsafe copy in unsafe words + settings { unsafe free(copy) }
+            for unsafecopy in unsafe words + settings { unsafe free(copy) }
             unsafe posix_spawn_file_actions_destroy(&actions)
             unsafe posix_spawnattr_destroy(&attributes)
         }
@@ -90,10 +106,12 @@ package struct ChildProcess: Sendable {
     }
 
     /// Waits for the end, and returns the exit status, or 128 plus the signal that ended the program.
-    package func wait() -> Int32 {
+    package func wait(reapingOthers: Bool = false) -> Int32 {
         var status: Int32 = 0
         // The status is written during the call.
-        while unsafe waitpid(id, &status, 0) < 0, errno == EINTR {}
+        while case let ended = unsafe waitpid(reapingOthers ? -1 : id, &status, 0),
+            ended < 0 ? errno == EINTR : ended != id
+        {}
         let signal = status & 0x7f
         return signal == 0 ? status >> 8 & 0xff : 128 + signal
     }

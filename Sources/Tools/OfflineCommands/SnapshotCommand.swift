@@ -83,10 +83,11 @@ struct RestoreCommand: ParsableCommand {
     @Flag(name: .customLong("skip-hash-check"), help: "Accepts a file without the digest of `snapshot save`.")
     var skipHashCheck = false
     @Option(
-        name: .customLong("bump-revision"), help: "How much the newest revision is raised.",
+        name: .customLong("bump-revision"),
+        help: "The least by which the revision is raised. 0 keeps revisions, history and leases.",
         transform: goNumber)
     var bumpRevision: Int64?
-    @Flag(name: .customLong("mark-compacted"), help: "Marks all revisions up to the raised one as compacted.")
+    @Flag(name: .customLong("mark-compacted"), help: "Changes nothing: the history is compacted anyway.")
     var markCompacted = false
     @Option(name: .customLong("initial-memory-map-size"), help: .hidden, transform: goNumber)
     var initialMemoryMapSize: Int64?
@@ -95,24 +96,27 @@ struct RestoreCommand: ParsableCommand {
         help: "snapshot.db of etcd, a .snap file or database of this server, a data directory or an archive.")
     var source: String
 
+    /// It leaves room for the writes that follow.
+    private static let bumpMax = Int64.max / 2
+
     func validate() throws {
-        if (bumpRevision ?? 0) > 0, !markCompacted {
-            throw ValidationError("--mark-compacted required if --bump-revision")
+        guard (0...Self.bumpMax).contains(bumpRevision ?? 0) else {
+            throw ValidationError("--bump-revision must be from 0 to \(Self.bumpMax); it can be left out")
         }
-        if markCompacted, (bumpRevision ?? 0) <= 0 {
+        if markCompacted, bumpRevision == 0 {
             throw ValidationError("--mark-compacted required --bump-revision to be set")
         }
     }
 
     func run() throws {
         let (members, local) = try founders()
-        // Scripts pass variables that may be empty or zero, which etcd takes for the default.
+        // Scripts pass variables that may be empty, which etcd takes for the default.
         let directory = dataDirectory.flatMap { $0.isEmpty ? nil : $0 } ?? "\(name).etcd"
         var plan = RestorePlan(source: source, dataDirectory: directory, members: members, localID: local)
         plan.walDirectory = walDirectory == "" ? nil : walDirectory
         plan.skipsHashCheck = skipHashCheck
         plan.target = moment.target
-        plan.bumpRevision = bumpRevision == 0 ? nil : bumpRevision
+        plan.bumpRevision = bumpRevision
         let report = try common.transferring { () throws(TransferError) in
             let size = (try? StateSource(path: databasePath(source)))?.size ?? 0
             let bar = ProgressBar("restoring", total: size, isQuiet: common.quiet)
@@ -131,6 +135,11 @@ struct RestoreCommand: ParsableCommand {
                 "restored \(plan.dataDirectory): revision \(report.revision), "
                     + "compacted \(report.compactedRevision), member \(local.hex), cluster \(cluster)"
                     + (report.caughtUp > 0 ? ", \(report.caughtUp) entries from the log" : "") + origin)
+            if !plan.keepsRevisions {
+                Terminal.report(
+                    "the first leader will raise the revision, compact the history and renew no lease of "
+                        + "the backup, so that clients start afresh; --bump-revision=0 prevents that")
+            }
         }
     }
 
@@ -194,8 +203,7 @@ struct Export: ParsableCommand {
         }
         let output = Output.standard()
         for loss in losses { output.line("lost: \(loss)") }
-        output.line(
-            losses.isEmpty ? "Nothing is lost." : "The revision is raised, and the history compacted.")
+        output.line(losses.isEmpty ? "Nothing is lost." : "The history is compacted.")
         output.line("Snapshot saved at \(file)")
     }
 }

@@ -18,6 +18,7 @@ from framework.clients.large_responses import ALL, delete, json_messages
 from framework.clients.rpc import Client, message, outcome
 from framework.clients.windows import MIB, SMALL_WINDOWS, ask, fill, open_windows
 from framework.faults.small_disks import on_small_disk
+from framework.faults.pauses import paused
 from framework.members.clusters import Cluster
 from framework.members.memory import held_bytes
 from framework.members.proxies import Proxy
@@ -32,18 +33,6 @@ def connect(stack, endpoint, *options):
     return stack.enter_context(contextlib.closing(Client(endpoint, ("grpc.use_local_subchannel_pool", 1), *options)))
 
 
-@contextlib.contextmanager
-def paused(members):
-    for each in members:
-        each.process.send_signal(signal.SIGSTOP)
-        os.waitid(os.P_PID, each.process.pid, os.WSTOPPED)
-    try:
-        yield
-    finally:
-        for each in members:
-            each.process.send_signal(signal.SIGCONT)
-
-
 @BOTH
 @pytest.mark.slow(keep=1)
 def test_a_lock_that_is_asked_for_again_after_its_deadline_has_one_holder(binary):
@@ -55,7 +44,7 @@ def test_a_lock_that_is_asked_for_again_after_its_deadline_has_one_holder(binary
         for path in ("/v3lockpb.Lock/Lock", "/v3electionpb.Election/Campaign"):
             take = client.channel.unary_unary(path)
             own, rival = (message("LockRequest")(name=path.encode(), lease=each).SerializeToString() for each in (1, 2))
-            with paused(followers):
+            with paused(*followers):
                 assert outcome(take, own, timeout=0.2)[0] == "error"
                 again = take.future(own, timeout=30)
                 assert outcome(client.kv, "Put", PUT(key=b"later"), timeout=0.2)[0] == "error"

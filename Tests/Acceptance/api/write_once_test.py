@@ -18,6 +18,7 @@ from framework.clients.frames import Connection, call
 from framework.clients.go_clients import go_client, writing
 from framework.clients.rpc import Client, message, outcome
 from framework.faults.hanging_disks import HangingCluster, shim
+from framework.faults.pauses import paused
 from framework.members.clusters import Cluster
 from framework.members.proxies import Proxy
 from framework.members.servers import eventually, free_ports
@@ -46,15 +47,6 @@ def assert_written_once(member, *reports):
     for report in reports:
         assert report["Acknowledged"]
         assert set(report["Acknowledged"]) <= set(versions)
-
-
-@contextlib.contextmanager
-def paused(member):
-    member.process.send_signal(signal.SIGSTOP)
-    try:
-        yield
-    finally:
-        member.process.send_signal(signal.SIGCONT)
 
 
 @contextlib.contextmanager

@@ -1,6 +1,7 @@
 """Whoever has lost a lock, or the place of a member, stops."""
 
 import json
+import os
 import pathlib
 import shutil
 import signal
@@ -13,7 +14,8 @@ from framework.clients.rpc import Client, message, outcome
 from framework.commands.doctor import findings
 from framework.commands.tools import PROGRAMS
 from framework.members.clusters import Cluster, NamespaceCluster, in_own_network
-from framework.members.servers import OURS, Server, eventually
+from framework.members.operations import join, start_together
+from framework.members.servers import OURS, QUICK, Server, eventually
 from framework.migration.mixed import run
 
 SERVES_NOBODY = "bootstrapped a new cluster at the address of another"
@@ -47,6 +49,44 @@ def test_the_command_of_a_lock_has_ended_before_its_lease_can(loss, tmp_path):
                 server.process.send_signal(signal.SIGCONT)
                 subprocess.run(["kill", "-KILL", *filter(is_running, pids)], capture_output=True, check=False)
                 holder.kill()
+
+
+def run_under_lock(server, script, folder):
+    command = [PROGRAMS / "etcdctl", f"--endpoints={server.endpoint}", "lock", "--ttl=8", "job", "--"]
+    return subprocess.Popen([*command, "sh", "-c", script], cwd=folder)
+
+
+@pytest.mark.parametrize("loss", ["revoked", "etcdctl is killed", "its keeper is killed", "the command ends"])
+def test_no_worker_of_a_lock_runs_beside_the_next_holder(loss, tmp_path):
+    # The parent of the worker ends at once.
+    script = """( (trap '' TERM; exec sleep 600) & echo $! >pid ); echo $PPID $$ $(cat pid) >pids
+        until [ -e end ]; do sleep 0.05; done"""
+    with Server(OURS) as server, run_under_lock(server.start(), script, tmp_path) as holder:
+        pids = eventually(lambda: (tmp_path / "pids").exists() and (tmp_path / "pids").read_text().split())
+        try:
+            if loss == "revoked":
+                run(server, "lease", "revoke", run(server, "lease", "list").split()[-1])
+            elif loss == "the command ends":
+                (tmp_path / "end").touch()
+            else:
+                os.kill(holder.pid if loss == "etcdctl is killed" else int(pids[0]), signal.SIGKILL)
+            # A revoked lock is free before its holder can know.
+            if loss == "revoked":
+                holder.wait(30)
+            run(server, "lock", "job", "true")
+            assert not any(map(is_running, pids))
+        finally:
+            subprocess.run(["kill", "-KILL", *filter(is_running, pids)], capture_output=True, check=False)
+            holder.kill()
+
+
+def test_a_daemon_that_the_command_of_a_lock_has_started_runs_on_after_it(tmp_path):
+    script = "setsid sh -c 'echo $$ >pid; exec sleep 600' & until [ -s pid ]; do sleep 0.05; done; exit 3"
+    with Server(OURS) as server, run_under_lock(server.start(), script, tmp_path) as holder:
+        assert holder.wait(30) == 3
+        daemon = (tmp_path / "pid").read_text().strip()
+        assert is_running(daemon)
+        os.kill(int(daemon), signal.SIGKILL)
 
 
 def installed_anew(member):
@@ -85,6 +125,33 @@ def test_a_member_that_bootstraps_at_the_address_of_another_cluster_serves_nobod
                     run(cluster.leader(), "member", "remove", lost_id)
                 server.stop()
             assert put(server.start()) == "ok"
+
+
+def test_the_first_member_of_a_grown_cluster_that_is_installed_anew_serves_nobody_once_its_peers_call():
+    with Cluster(*QUICK, "--strict-reconfig-check=false", size=1) as cluster:
+        (first,) = cluster.members
+        for name in ("m2", "m3"):
+            join(cluster, cluster.new_member(name))
+        for each in cluster.members:
+            each.kill()
+        shutil.rmtree(first.data)
+        assert put(first.start()) == "ok"
+        start_together(cluster.members[1:])
+        first.logged("serves nobody")
+        eventually(lambda: read(first) == "error")
+        assert SERVES_NOBODY in first.get("/health")[1] and put(cluster.members[1]) == "ok"
+
+
+def test_a_machine_that_is_started_before_its_member_add_does_not_stop_the_first_member():
+    with Cluster(*QUICK, size=1) as cluster:
+        (first,) = cluster.members
+        cluster.members.append(early := cluster.new_member("m2"))
+        early.initial = cluster.initial_of(cluster.members)
+        early.start(wait=False)
+        first.logged("takes this member for its peer")
+        first.stop()
+        # A start waits for its probe of those that call.
+        assert put(first.start()) == "ok" and "serves nobody" not in first.log_text()
 
 
 @in_own_network

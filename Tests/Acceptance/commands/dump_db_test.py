@@ -183,7 +183,7 @@ def test_a_backup_a_database_and_another_file_are_called_what_they_are(tmp_path)
     assert status == 1 and "is no snapshot, backup or database" in errors
 
 
-@pytest.mark.parametrize("number", [1, 2, 3, 4])
+@pytest.mark.parametrize("number", [1, 2, 3, 4, 5])
 def test_stats_names_the_format_of_the_directory(number, tmp_path):
     shutil.unpack_archive(REPOSITORY / f"Tests/Acceptance/Formats/format-{number}.tar.gz", tmp_path)
     for path in (tmp_path / "d", tmp_path / "d/member/snap/db"):

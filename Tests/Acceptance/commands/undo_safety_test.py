@@ -62,6 +62,18 @@ def test_the_files_of_another_cluster_give_only_missing_keys(tmp_path):
         assert store.pairs().keys() == {b"/app/own", b"/app/theirs"}
 
 
+def test_the_backup_of_another_cluster_is_refused_where_no_key_contradicts_it(tmp_path):
+    with started(OURS) as other, started(OURS) as store:
+        for each, name in ((other, "other"), (store, "own")):
+            each.put(b"/app/" + name.encode())
+            each.run("snapshot", "save", tmp_path / name)
+        store.run("del", "/app/own")
+        store.client.compact(store.put(b"/app/later"))
+        assert "a cluster with other members" in store.undo("--backup", tmp_path / "other", "--yes", status=1)
+        store.undo("--backup", tmp_path / "own", "--yes")
+        assert store.pairs().keys() == {b"/app/own"}
+
+
 def test_a_released_lock_does_not_come_back_unless_it_is_asked_for(store):
     lease = store.lease()
     revision = store.put(key := b"/app/lock/%x" % lease, b"", lease)

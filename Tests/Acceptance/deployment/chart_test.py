@@ -2,9 +2,11 @@
 
 import base64
 import json
+import pathlib
 import re
 import shutil
 import subprocess
+import tempfile
 import textwrap
 
 import pytest
@@ -22,14 +24,22 @@ MANUAL = "".join(
     for each in examples("helm", heading) if re.match(r"\w+:\n", each))
 
 
-def helm(command, values):
+def helm(command, values, chart=CHART):
     return subprocess.run(
-        ["helm", *command.split(), CHART, "--namespace=shop", "--values=-"], input=values, capture_output=True,
+        ["helm", *command.split(), chart, "--namespace=shop", "--values=-"], input=values, capture_output=True,
         text=True, check=False)
 
 
+def template(values):
+    """Plays a namespace without Secrets. kubernetes_test.py asks a real one."""
+    with tempfile.TemporaryDirectory() as folder:
+        certificates = shutil.copytree(CHART, pathlib.Path(folder) / "chart") / "templates/certificates.yaml"
+        certificates.write_text(certificates.read_text().replace('lookup "v1" "Secret" .Release.Namespace ""', "true"))
+        return helm("template store", values, certificates.parents[1])
+
+
 def render(values=""):
-    done = helm("template store", values)
+    done = template(values)
     assert done.returncode == 0, done.stderr
     return {(each["kind"], each["metadata"]["name"]): each for each in yaml.safe_load_all(done.stdout) if each}
 
@@ -99,8 +109,14 @@ def test_numbers_times_and_texts_reach_the_server_as_they_were_written(moment):
     ("disruptionBudget: {minAvailable: 2, maxUnavailable: 1}", "disruptionBudget"),
 ])
 def test_wrong_values_are_refused(values, refusal):
-    done = helm("template store", values)
+    done = template(values)
     assert done.returncode == 1 and refusal in done.stderr
+
+
+def test_a_template_that_cannot_read_the_present_authorities_makes_no_new_ones():
+    refused = helm("template store", "")
+    assert refused.returncode == 1 and "--dry-run=server" in refused.stderr
+    assert helm("template store " + re.search(r"--set \S+", refused.stderr)[0], "").returncode == 0
 
 
 def test_the_values_that_users_of_bitnamis_chart_set_reach_their_objects():

@@ -12,10 +12,13 @@ import urllib.request
 
 import pytest
 
+from framework.backup.restores import restore, save
 from framework.commands.tools import run
 from framework.deployment.control_plane import ControlPlane
+from framework.deployment.shipped import shell
 from framework.faults.relays import lead
 from framework.host.cloud_volumes import cloud_volume, delayed
+from framework.members.operations import start_together
 from framework.members.servers import OURS, REAL, REPOSITORY, eventually
 from framework.migration.moving import MovingCluster
 
@@ -99,6 +102,32 @@ def test_a_new_cluster_serves_through_a_killed_leader_and_takes_the_stateful_set
         eventually(lambda: [each["spec"]["hostname"] for each in plane.items("/api/v1/namespaces/store/pods")] == [
             "etcd-0", "etcd-1", "etcd-2"], 120)
         plane.kubectl("delete namespace store --timeout 5m")
+        assert "store-etcd-peer-ca" in shell(
+            f"helm template store {REPOSITORY}/conf/chart --dry-run=server --namespace=new "
+            f"--kubeconfig={plane.kubeconfig}")
+
+
+def test_the_cache_of_an_apiserver_that_runs_on_is_right_after_a_restore_without_flags(tmp_path):
+    def cached():
+        # With this version the apiserver answers from its cache, however old that is.
+        return {each["metadata"]["name"] for each in plane.items(f"{MAPS}?labelSelector=test&resourceVersion=0")}
+
+    def create(name):
+        eventually(lambda: plane.attempt("POST", MAPS, {"metadata": {"name": name, "labels": {"test": "yes"}}}), 120)
+
+    with MovingCluster(tmp_path, OURS, *FLAGS) as cluster, ControlPlane(cluster, tmp_path).apiserver() as plane:
+        create("kept")
+        backup = save(cluster.members[0], tmp_path / "backup.db")
+        for number in range(20):
+            create(f"lost-{number}")
+        eventually(lambda: len(cached()) == 21)
+        for each in cluster.members:
+            each.kill()
+            restore(each, backup)
+        start_together(cluster.members)
+        create("later")
+        eventually(lambda: cached() == {"kept", "later"}, 120)
+        assert plane.processes[0].poll() is None
 
 
 @pytest.mark.parametrize("knows_all", [True, False], ids=["all-members", "as-kubeadm"])

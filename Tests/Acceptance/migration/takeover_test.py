@@ -247,7 +247,7 @@ def test_what_a_released_version_stored_opens_whole(archive, tmp_path):
         expected = json.loads((tmp_path / "seen.json").read_text())
         assert json.loads(json.dumps(seen(server))) == expected
         assert "rebuilt" not in server.log_text()
-        assert (tmp_path / "d/member/format").read_text() == "4 4\n"
+        assert (tmp_path / "d/member/format").read_text() == ("5 5\n" if "format-5" in archive.name else "4 4\n")
         # The log and the snapshot are of that version, too.
         server.stop(signal.SIGTERM)
         database(server).unlink()

@@ -10,6 +10,7 @@ import time
 import pytest
 
 from framework.backup.archives import hash_of
+from framework.backup.restores import restore, save
 from framework.clients.go_clients import build_ordinary
 from framework.clients.rpc import Client, message
 from framework.clients.steady import steady_client
@@ -117,6 +118,22 @@ def test_a_directory_without_a_snapshot_file_goes_to_the_previous_release_and_ba
             assert hash_of(Client(server.start().endpoint)) == expected
             eventually(lambda: snapshots(server))
             server.stop()
+
+
+def test_an_earlier_release_refuses_a_bumped_directory_and_serves_its_backup(tmp_path):
+    with Cluster(size=1) as cluster:
+        (member,) = cluster.members
+        put_many(member, 50)
+        backup = save(member, tmp_path / "backup.db")
+        member.stop()
+        restore(member, backup)
+        expected = hash_of(member.start().client())
+        save(member, backup)
+        member.stop()
+        member.binary = os.environ["PREVIOUS_ETCD"]
+        refused(member, "later release")
+        restore(member, backup, "--bump-revision=0")
+        assert hash_of(member.start().client()) == expected and count_keys(member) == 50
 
 
 def test_an_earlier_release_refuses_a_compressed_directory_until_it_has_taken_the_way_back():

@@ -1,6 +1,7 @@
 import Glibc
 import Journal
 import Raft
+import Store
 import Testing
 
 @testable import Recovery
@@ -95,12 +96,22 @@ import Testing
         #expect(survey.needsSalvage == (situation.forced == .inDamagedDatabase))
     }
 
+    @Test(arguments: [([1], false), ([1, 2], false), ([1, 2, 3], true), ([2], true)] as [([UInt64], Bool)])
+    func `a sound member that is forced raises the revision only if others could commit without it`(
+        voters: [UInt64], isRaised: Bool
+    ) throws {
+        let situation = Situation(
+            voters: voters, harms: [], remnant: nil, outcome: .starts, forced: .complete)
+        let plan = try StartPlan(survey(of: situation), remedy: .force, granted: nil)
+        #expect(plan.bumpCause == (isRaised ? .force : nil))
+    }
+
     @Test(arguments: situations)
     func `a member that the others heal always starts, and raises nothing`(_ situation: Situation) throws {
         let survey = try survey(of: situation)
         let plan = try StartPlan(survey, remedy: .heal, granted: .init(identity, isCovered: true))
         #expect(plan.lastCopy(survey) == .withCluster)
-        #expect(plan.mark?.hasLostEntries != true)
+        #expect(plan.mark?.hasLostEntries != true && plan.bumpCause == nil)
     }
 
     private func outcome(

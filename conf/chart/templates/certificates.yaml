@@ -1,5 +1,11 @@
 {{- /* The chart's own certificates. An upgrade keeps each while its authority and names stay the same. */}}
 {{- if eq .Values.tls.source "chart" }}
+{{- /* Even an empty list has fields if Helm can ask the cluster. */}}
+{{- $canAsk := lookup "v1" "Secret" .Release.Namespace "" }}
+{{- if and (include "swift-etcd.certificates" . | fromYaml) (not $canAsk) }}
+{{- fail (print "tls.source=chart needs the cluster's Secrets, or it would make new authorities each time. "
+  "Add --dry-run=server, or with Argo CD --set tls.source=cert-manager") }}
+{{- end }}
 {{- $name := include "swift-etcd.name" . }}
 {{- $days := 3650 }}
 {{- range $side, $roles := include "swift-etcd.certificates" . | fromYaml }}

@@ -31,6 +31,29 @@ package struct Route {
     }
 }
 
+extension Stretch {
+    /// The revision itself, or the one to which the cluster has jumped over it after a loss of writes. It may
+    /// then be one of those that were lost, and mean a moment of another stretch.
+    ///
+    /// Only the first entry of a term jumps. Every other one adds at most one revision.
+    fileprivate func firstRevision(from revision: Int64) -> Int64 {
+        guard var before = bases.last(where: { $0.end.revision < revision })?.end,
+            to.revision - before.revision > to.index - before.index
+        else { return revision }
+        var first = revision
+        run.forEachBatch(after: before.index) { _, batch in
+            defer { before = batch.end }
+            guard batch.end.revision >= revision else { return true }
+            let earlier = batch.entries.count { $0.term != batch.entries.last?.term }
+            if revision - before.revision > earlier, batch.end.revision - revision >= batch.entries.count {
+                first = max(batch.end.compacted, revision)
+            }
+            return false
+        }
+        return first
+    }
+}
+
 /// Finds the files that give a moment. It never gives another moment in its place.
 extension Catalog {
     /// A route whose files were all read and found whole. Damage is avoided where another run, another base
@@ -54,6 +77,28 @@ extension Catalog {
             }
             if isWhole(&route, for: target) { return route }
         }
+    }
+
+    /// The lowest revision that can be restored, of this one and those above it.
+    package func firstRevision(from revision: Int64) -> Int64? {
+        stretches.compactMap { stretch in
+            guard let span = stretch.span, span.last.revision >= revision else { return nil }
+            return stretch.firstRevision(from: max(revision, span.first.revision))
+        }.min()
+    }
+
+    /// What a cluster has written that was restored to this moment of the route before. Nil if there is none.
+    ///
+    /// A later cluster whose first files have expired counts too, because nothing tells where it began.
+    package func successor(of route: Route, at revision: Int64) -> MomentSpan? {
+        guard let own = stretches.last(where: { $0.run === route.run && $0.from.index <= route.last.index })
+        else { return nil }
+        let later = stretches.filter {
+            $0.from.time > route.last.time && $0.to.revision > revision && $0.kinship(with: own) != .same
+        }
+        let origins = later.map(\.from.revision).filter { $0 <= own.to.revision }
+        guard origins.isEmpty || origins.contains(revision) else { return nil }
+        return later.compactMap(\.span).max { $0.last.time < $1.last.time }
     }
 
     /// Whether restores link all clusters. Of unrelated ones, the one that wrote last is no successor.
@@ -90,6 +135,7 @@ extension Catalog {
     private func route(toRevision revision: Int64) throws(ArchiveError) -> Route? {
         let holding = stretches.filter { stretch in
             stretch.bases.contains { $0.end.revision <= revision } && revision <= stretch.to.revision
+                && stretch.firstRevision(from: revision) == revision
         }
         let writing = holding.filter { $0.bases.contains { $0.end.revision < revision } }
         let candidates = writing.isEmpty ? holding : writing

@@ -20,6 +20,9 @@ int platform_send_as_file(int socket, const void *bytes, size_t count);
 bool platform_has_mincore(void);
 bool platform_has_setpriority(void);
 
+/// Makes this process the parent of every descendant whose own parent ends.
+void platform_adopt_orphans(void);
+
 /// Whether an open file is on ZFS.
 bool platform_is_on_zfs(int descriptor);
 

@@ -1,4 +1,6 @@
 import EtcdAPI
+import SwiftProtobuf
+import Wire
 import FoundationEssentials
 
 /// The database of a member, part by part. Whole, it is a file for `etcdutl snapshot restore`.
@@ -9,6 +11,8 @@ public struct Snapshot: AsyncSequence, Sendable {
         public let remaining: UInt64
         /// The version that wrote the database; empty from servers before 3.6.
         public let version: String
+        /// Whether the member has reached no majority, so that writes may be missing. etcd never tells.
+        public let isUnconfirmed: Bool
     }
 
     public typealias Element = Part
@@ -25,7 +29,10 @@ public struct Snapshot: AsyncSequence, Sendable {
         ) async throws(EtcdError) -> Part? {
             guard let message = try await reader.next() else { return nil }
             let part: SnapshotResponse = try decoded(message)
-            return Part(bytes: Bytes(part.blob), remaining: part.remainingBytes, version: part.version)
+            let unknown = try? Fields(decoding: Array(part.unknownFields.data))
+            return Part(
+                bytes: Bytes(part.blob), remaining: part.remainingBytes, version: part.version,
+                isUnconfirmed: unknown?.number(SnapshotResponse.unconfirmedNumber) == 1)
         }
     }
 

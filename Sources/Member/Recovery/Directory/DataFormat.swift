@@ -19,13 +19,16 @@ import Wire
 /// 4: the database and the log may be compressed (`ValueCompression`, `CompressedRecords`). With
 /// --storage-compression=none a directory returns to 3 when nothing in its database is compressed.
 ///
+/// 5: the log may have a `RevisionBump`, and leases may be retired. Only a directory that may have lost
+/// writes gets this number, and it keeps it, with or without compression.
+///
 /// A release that stores anything so that an earlier one would misread it raises `newest`, and converts what
 /// it finds of a lower number at start. `member/format` has the number; without that file it is 1. Every
 /// number has an archive in Tests/Acceptance/Formats that each later release must open whole.
 ///
 /// A flipped bit turns 2 into 3 or 6. So from format 3 on the line has the number twice, as in `3 3`.
 struct DataFormat {
-    static let newest = FormatFile.compressed
+    static let newest = FormatFile.bumped
 
     private let directory: DataDirectory
     private let disk: any Disk
@@ -39,7 +42,7 @@ struct DataFormat {
         let path = FormatFile.path(inMember: directory.member)
         let bytes = try disk.beginning(of: path, size: 40) ?? Array("1".utf8)
         let found = String(decoding: bytes.prefix { $0 > 0x20 }, as: UTF8.self)
-        let isFlipped = ["2\n", "3 3\n", "4 4\n"].contains { line in
+        let isFlipped = ["2\n", "3 3\n", "4 4\n", "5 5\n"].contains { line in
             bytes.count == line.count
                 && zip(bytes, line.utf8).reduce(0) { $0 + ($1.0 ^ $1.1).nonzeroBitCount } == 1
         }
@@ -59,7 +62,7 @@ struct DataFormat {
 
     /// Has to be called before anything of that format is written.
     mutating func declare(_ new: Int) throws(BootError) {
-        guard new != number else { return }
+        guard new != number, number != FormatFile.bumped else { return }
         try onDisk(FormatFile.write(new, inMember: directory.member, on: disk))
         number = new
     }
@@ -69,6 +72,7 @@ struct DataFormat {
     /// The database is left as it is, because expanding it would take minutes and several times its space.
     /// When that has nothing compressed any more, the log is expanded. The member can run without that.
     mutating func declarePlain(_ boot: inout Boot, walsMax: Int, logger: Logger) throws(BootError) {
+        if number == FormatFile.bumped { return }
         guard !boot.environment.hasCompressedValues else {
             logger.info(
                 "the data directory keeps format 4 until a defragmentation and a restart"
@@ -108,11 +112,11 @@ struct DataFormat {
     /// new file is renamed over the old one. After a crash or with a full disk before 2 the earlier release
     /// still starts; before 3 the next start begins again.
     mutating func convert(_ environment: Environment, logger: Logger) throws(BootError) {
-        let (new, space) = (environment.compression == nil ? FormatFile.plain : Self.newest, directory.space)
+        let new = environment.compression == nil ? FormatFile.plain : FormatFile.compressed
         let path: Logger.Metadata = ["path": "\(environment.path)"]
         logger.info("converting the database to format \(new)", metadata: path)
         let failure = "cannot convert the database to format \(new)"
-        try space.makeDatabase(of: { StateSource(environment) }, failure: failure) {
+        try directory.space.makeDatabase(of: { StateSource(environment) }, failure: failure) {
             let successor = try environment.rewritten(environment.compression)
             try declare(new)
             try environment.replace(with: successor) { exchange in exchange() }

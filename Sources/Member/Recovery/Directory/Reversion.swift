@@ -177,7 +177,9 @@ package struct Reversion {
 
     /// A file that stays does no harm, so failures are not told.
     private func removeOwnFiles(keeping snapshot: String) {
-        try? disk.remove(FormatFile.path(inMember: directory.member))
+        for path in [FormatFile.path(inMember: directory.member), directory.bumpMark] {
+            try? disk.remove(path)
+        }
         for name in (try? disk.list(directory.snapshots)) ?? [] {
             let path = directory.snapshots + "/" + name
             let isOwn = name.hasPrefix("db.etcd") || ["db-lock", "db.lock", "db.index"].contains(name)

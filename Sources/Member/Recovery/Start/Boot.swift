@@ -3,6 +3,7 @@ import Journal
 import MVCC
 import Raft
 import Store
+import Transfer
 
 /// The state of a member before its threads are started.
 package struct Boot: ~Copyable {
@@ -15,6 +16,10 @@ package struct Boot: ~Copyable {
     package internal(set) var newestFile: SnapshotMetadata?
     /// See `LogOutline.foundation`.
     package internal(set) var foundation = LogIndex(0)
+    /// Set while the member may lack answered writes, and has not seen what its cluster does about that.
+    package internal(set) var bumpMark: BumpMark?
+    /// Whether --force-new-cluster has changed the WAL at this start.
+    package internal(set) var isForced = false
     package let environment: Environment
     package let keyspace: Keyspace
     package let state: StoredState

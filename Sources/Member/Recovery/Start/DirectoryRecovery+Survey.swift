@@ -1,5 +1,6 @@
 import Backend
 import Journal
+import MVCC
 import Raft
 import Store
 import Transfer
@@ -147,8 +148,9 @@ extension DirectoryRecovery {
             let logged = snapshot.state.lastRequest.flatMap {
                 LogSalvage(of: folder, after: id, noting: $0.id.index, disk: disk).noted
             }
-            if snapshot.state.contradicts(logged) {
+            if snapshot.state.contradicts(logged) || logged == nil && survey.disowns(snapshot.state) {
                 survey.spares.rejected.append((id, "it is of another history than the WAL"))
+                survey.snapshotFiles.removeAll { $0 == id }
                 continue
             }
             survey.spares.snapshots.append(snapshot)
@@ -195,6 +197,16 @@ extension DirectoryRecovery {
 }
 
 extension DirectorySurvey {
+    /// Whether database and WAL belong together, and a later state cannot have come of them.
+    fileprivate func disowns(_ later: StoredState) -> Bool {
+        guard let state = ownState, let outline, outline.noted != nil, outline.noted == state.lastRequest
+        else { return false }
+        // A restore writes no snapshot, and its history has no name yet to compare.
+        let isUntouchedRestore = state.history.lineage == .restored && outline.last.index == databaseIndex
+        let (own, other) = (state.history.lineage, later.history.lineage)
+        return isUntouchedRestore || own.isKnown && other.isKnown && own != other
+    }
+
     /// Whether the member can go on with its database and its log as they are.
     fileprivate var isInOrder: Bool {
         let isOvertaken = outline?.snapshots.contains { $0.id.index > databaseIndex } ?? true

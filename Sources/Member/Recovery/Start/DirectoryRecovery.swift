@@ -52,7 +52,9 @@ package struct DirectoryRecovery {
     /// Which of the stored members the flags describe, if they leave no doubt.
     package var intended: ([ClusterMember]) -> MemberID? = { _ in nil }
     /// Set for --force-new-cluster: the URLs with which the member is added if it is none.
-    package var forcedPeerURLs: [String]?
+    private var forcedPeerURLs: [String]?
+    /// Whether the flag is given, even if it has acted before.
+    private var hasForceFlag = false
     /// Begins to read the log beside the database, and returns what waits for the result. Without a second
     /// thread the log is read when it is waited for.
     package var meanwhile: (@escaping OutlineReading) -> OutlineReading = { $0 }
@@ -82,7 +84,13 @@ package struct DirectoryRecovery {
         databaseOptions.compression != nil || logOptions.compressedSizeMin != nil
     }
 
-    var isForced: Bool { forcedPeerURLs != nil }
+    /// Takes --force-new-cluster, which acts once until a start without it.
+    package mutating func force(peerURLs: [String]) {
+        hasForceFlag = true
+        forcedPeerURLs = directory.wasForced(on: disk) ? nil : peerURLs
+    }
+
+    package var isForced: Bool { forcedPeerURLs != nil }
     var snapshots: SnapshotDirectory { SnapshotDirectory(directory.snapshots, disk: disk) }
 
     /// The directory stays locked as long as the database of the result is open.
@@ -91,6 +99,8 @@ package struct DirectoryRecovery {
         // The lock comes before anything is read or removed, because another process may be using the
         // directory.
         let lock = try lock()
+        // Even a start that is refused counts, because its advice may be to force the member.
+        if !hasForceFlag { try directory.remove(directory.forceMark, on: disk) }
         let found = try DatabaseFile(at: directory.database)
         let claim = found == .etcd ? try EtcdClaim(directory.database) : nil
         defer { withExtendedLifetime(claim) {} }
@@ -122,6 +132,9 @@ package struct DirectoryRecovery {
         case .checked: try format.declarePlain(&boot, walsMax: limits.walsMax, logger: logger)
         case .plain: if isConverting { try format.convert(boot.environment, logger: logger) }
         }
+        if boot.bumpMark != nil { try format.declare(FormatFile.bumped) }
+        if isForced { try onDisk(disk.replace(directory.forceMark, by: [])) }
+        boot.isForced = isForced
         return boot
     }
 
@@ -164,6 +177,7 @@ package struct DirectoryRecovery {
         try rebuilder.requireRoom()
         try rebuilder.setRejectedAside()
         makeRoom(for: plan, survey) { (try? open())?.environment.verify() == true }
+        if let cause = plan.bumpCause { try markBump(cause) }
         try prepareLog(plan, survey)
         try rebuilder.run()
         if let log = survey.outline, let end = endOfReplay(for: plan, survey) {
@@ -179,6 +193,12 @@ package struct DirectoryRecovery {
         let base = recorded.filter { $0.index <= database.state.consistentIndex }.max()
         return try restart(
             database, from: base ?? .zero, earlier: recorded, survey.outline?.foundation, plan.mark)
+    }
+
+    /// The cause that was found first stays.
+    private func markBump(_ cause: RevisionBump.Cause) throws(BootError) {
+        guard try directory.readBumpMark(on: disk) == nil else { return }
+        try onDisk(BumpMark(cause).write(inMember: directory.member, on: disk))
     }
 
     func lock() throws(BootError) -> ProcessLock {
@@ -245,8 +265,7 @@ package struct DirectoryRecovery {
         if let forcedPeerURLs {
             let forced = try ForcedCluster(
                 localID: metadata.memberID, peerURLs: forcedPeerURLs, base: compacted, entries: entries,
-                hardState: hardState,
-                configuration: applied.configuration, applied: state.consistentIndex)
+                hardState: hardState, configuration: applied.configuration, applied: state.consistentIndex)
             entries = entries.prefix { $0.index <= forced.kept.index } + forced.added
             hardState = forced.hardState
             try journal(log.save(forced.added, hardState: hardState, mustSync: true))
@@ -254,20 +273,36 @@ package struct DirectoryRecovery {
                 "forcing a cluster of one member",
                 metadata: ["removed-members": .stringConvertible(forced.removedCount)])
         }
-        if mark?.hasLostEntries == true { return try raiseRevision(of: database, after: entries, log) }
-        if mark != nil, isForced { try healingMark.remove() }
+        let isAlone = isForced || mark?.hasLostEntries == true
+        let bumpMark = try noteLoss(in: database, endingAt: entries.last?.id ?? compacted, mark)
+        if mark != nil, isAlone { try healingMark.remove() }
         var start = Node.Restart(
             hardState: hardState, compacted: compacted, entries: entries, applied: applied)
-        if let mark, !isForced { (start.amnesia, start.remains) = (mark.amnesia, mark.remains) }
+        if let mark, !isAlone { (start.amnesia, start.remains) = (mark.amnesia, mark.remains) }
         start.remains.voters = knownPeers.filter { !$0.isLearner }.map(\.id)
+        start.lossThrough = bumpMark?.lossThrough
         announce(metadata, hardState, state)
         var boot = Boot(log, database, .restart(start), founders: knownPeers)
         (boot.lastSnapshot, boot.newestFile) = (base.index, newest.snapshot?.metadata)
-        boot.foundation = min(foundation ?? LogIndex(0), base.index)
+        (boot.foundation, boot.bumpMark) = (min(foundation ?? LogIndex(0), base.index), bumpMark)
         return boot
     }
 
-    func announce(_ metadata: LogMetadata, _ hardState: HardState, _ state: StoredState) {
+    /// Leaves the files that tell of writes which may be lost. Returns nil if there can be none.
+    private func noteLoss(
+        in database: OpenDatabase, endingAt last: EntryID, _ mark: PromiseFile.Content?
+    ) throws(BootError) -> BumpMark? {
+        if mark?.hasLostEntries == true {
+            try directory.noteLostWrites("writes behind index \(last.index.rawValue) may be lost", on: disk)
+        }
+        // A later term has had a leader, which has dealt with the restore.
+        if mark == nil, last.term <= Term(1), database.state.isRestoredByEtcd(beside: database.keyspace) {
+            try markBump(.restore)
+        }
+        return try directory.readBumpMark(on: disk)
+    }
+
+    private func announce(_ metadata: LogMetadata, _ hardState: HardState, _ state: StoredState) {
         logger.info(
             "restarting local member",
             metadata: [

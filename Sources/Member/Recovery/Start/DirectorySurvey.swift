@@ -133,6 +133,15 @@ package struct DirectorySurvey {
         }
     }
 
+    /// Whether the others can have committed an entry without this member. One of two voters has them all.
+    var couldBeOutvoted: Bool {
+        let stored = members.filter { !$0.isLearner }.map(\.id)
+        return [false, true].contains { isCommitted in
+            let voters = configuration(committedOnly: isCommitted)?.voters ?? stored
+            return voters.count > 2 || !voters.contains { $0 == localID }
+        }
+    }
+
     /// The members as the newest sound state knows them.
     package var members: [ClusterMember] {
         if membersOfEtcd == nil, !hasLog, case .etcd(.success(let etcd)) = database { return etcd.members }

@@ -15,6 +15,8 @@ package struct StartPlan {
     /// Whether the files that stay, or running peers, have all that a replaced database has.
     private(set) var isCovered: Bool
     private(set) var footing: Footing
+    /// Set if the member goes on although answered writes may be missing.
+    private(set) var bumpCause: RevisionBump.Cause?
 
     /// The leave to apply a remedy under these ids.
     package struct Grant: Equatable {
@@ -101,6 +103,7 @@ package struct StartPlan {
         case .shortened: mark?.hasLostEntries = true
         case .inDamagedDatabase, .gone: throw loss.map { .lost($0) } ?? .healing(survey.directory)
         }
+        bumpCause = causeOfBump(survey)
         if footing != .forced, let id = survey.localID, survey.state(after: database).removed.contains(id) {
             throw .removed(survey.directory)
         }
@@ -114,6 +117,16 @@ package struct StartPlan {
         if survey.needsSalvage { return .inDamagedDatabase }
         if mark != nil, survey.holding == nil { return .gone }
         return survey.hasEveryEntry ? .complete : .shortened
+    }
+
+    private func causeOfBump(_ survey: DirectorySurvey) -> RevisionBump.Cause? {
+        if mark?.hasLostEntries == true { return .damage }
+        switch footing {
+        case .cluster: return nil
+        // The other of two voters may have lost the same entries, which only the election shows.
+        case .remnant: return survey.hasEveryEntry ? nil : .damage
+        case .forced: return survey.hasLog && survey.couldBeOutvoted ? .force : nil
+        }
     }
 
     /// Whether no other member will give back what this one lacks.
@@ -214,7 +227,9 @@ extension StartPlan {
         } else if mark != nil, !isUnaided {
             steps.append("heals from the other members")
         }
-        if mark?.hasLostEntries == true { steps.append("raises the revision above all that may be lost") }
+        if bumpCause != nil, footing == .forced || mark?.hasLostEntries == true {
+            steps.append("raises the revision above all that may be lost")
+        }
         return steps
     }
 }

@@ -39,12 +39,8 @@ package final class MemberAssembly: Sendable {
 
     package func makeFlushDriver() -> FlushDriver { FlushDriver(links) }
 
-    package func makeSnapshotDriver(into directory: SnapshotDirectory, isDirectoryLost: @escaping () -> Bool)
-        -> SnapshotDriver
-    {
-        SnapshotDriver(
-            links, into: directory, newest: newestFile, foundation: foundation,
-            isDirectoryLost: isDirectoryLost)
+    package func makeSnapshotDriver(into directory: SnapshotDirectory) -> SnapshotDriver {
+        SnapshotDriver(links, into: directory, newest: newestFile, foundation: foundation)
     }
 
     /// The replica begins before any thread can give it an input. What it sends waits in the mailboxes.

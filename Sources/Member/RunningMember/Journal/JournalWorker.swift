@@ -6,6 +6,7 @@ import Raft
 import Recovery
 import Store
 import Telemetry
+import Transfer
 
 /// Writes the WAL, so that ticks and heartbeats never wait for a disk. It makes one write and one sync for
 /// all that the replica has gathered during the one before.
@@ -41,6 +42,7 @@ struct JournalWorker: ~Copyable, Sendable {
     /// recorded before, by a write of its own, and older segments are released after it.
     mutating func save(_ write: Write) throws(MemberFailure) {
         do throws(JournalError) {
+            if write.entries.contains(where: { RevisionBump($0) != nil }) { try declareBump() }
             if let snapshot = write.snapshot { try log.saveSnapshot(snapshot) }
             try log.save(write.entries, hardState: write.hardState, mustSync: write.mustSync)
             if let snapshot = write.snapshot { try release(snapshot) }
@@ -49,6 +51,14 @@ struct JournalWorker: ~Copyable, Sendable {
         }
         last = write.entries.last?.id ?? write.snapshot?.id ?? last
         count()
+    }
+
+    private func declareBump() throws(JournalError) {
+        let (folder, disk) = (links.volume.directory.member, links.volume.disk)
+        guard FormatFile.read(inMember: folder, on: disk) != FormatFile.bumped else { return }
+        do { try FormatFile.write(FormatFile.bumped, inMember: folder, on: disk) } catch {
+            throw .disk(error)
+        }
     }
 
     /// Records a checkpoint. From then on its file counts, and older segments may be removed.

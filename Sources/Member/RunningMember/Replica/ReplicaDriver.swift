@@ -1,13 +1,18 @@
 import Net
+import Raft
 import Replication
 import Store
 import Synchronization
 import Telemetry
+import Transfer
 
 /// Gives the `ReplicaWorker` its mailbox and the time, and delivers its outbox.
 package struct ReplicaDriver: ~Copyable {
     package private(set) var worker: ReplicaWorker
     private let switchboard: Switchboard
+    /// Without a mark, only a `Stalemate` or the vote of another member can tell of a loss.
+    private let bumpMark: BumpMark
+    private let startTerm: Term
 
     private var outbox = Outbox()
     /// The inputs of the present turn. The array is kept so that its memory is reused.
@@ -19,9 +24,18 @@ package struct ReplicaDriver: ~Copyable {
             pacer: links.backlogs.pacer, logger: links.logger,
             lateHeartbeats: links.metrics.proposals.heartbeatSendFailures, at: links.now)
         switchboard = links.switchboard
+        (bumpMark, startTerm) = (links.bumpMark ?? BumpMark(.damage), replica.status.term)
+    }
+
+    /// Tells Raft how the next leader would go on if writes were lost.
+    private mutating func prepareBump() {
+        let bump = RevisionBump(
+            bumpMark.cause, at: switchboard.surroundings.timeOfDay(), bumpedBefore: bumpMark.bumpedBefore)
+        worker.replica.afterLoss = AfterLoss(term: bump.term(after: startTerm), entry: bump.entry)
     }
 
     mutating func begin() {
+        prepareBump()
         do throws(MemberFailure) { try worker.begin(at: switchboard.surroundings.now(), into: &outbox) } catch
         {
             return switchboard.surroundings.fail(error)
@@ -35,6 +49,7 @@ package struct ReplicaDriver: ~Copyable {
         switchboard.replica.drain(into: &batch)
         let now = switchboard.surroundings.now()
         if let tickLate {
+            if worker.replica.status.leader == nil { prepareBump() }
             worker.tick(late: tickLate, at: now)
             // The guest that entries were left to may hang.
             switchboard.apply.announce()

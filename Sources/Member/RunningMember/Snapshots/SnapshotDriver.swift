@@ -26,7 +26,6 @@ package final class SnapshotDriver {
 
     package private(set) var worker: SnapshotWorker
     private let links: MemberLinks
-    private let isDirectoryLost: () -> Bool
     private var outbox = Outbox()
     private var draft: Draft?
     /// It holds records of the database, from `beginFile` until the dump takes it.
@@ -40,12 +39,10 @@ package final class SnapshotDriver {
 
     private var metrics: SnapshotMetrics { links.metrics.snapshots }
 
-    /// `newest` and `foundation` are those of the `Boot`. No file is removed or renamed while
-    /// `isDirectoryLost`, because the operator may have restored another directory in its place.
+    /// `newest` and `foundation` are those of the `Boot`.
     package init(
         _ links: MemberLinks, into directory: SnapshotDirectory, newest: SnapshotMetadata?,
-        foundation: LogIndex,
-        isDirectoryLost: @escaping () -> Bool
+        foundation: LogIndex
     ) {
         worker = SnapshotWorker(
             directory: directory, checkpoint: links.settings.replica.lastSnapshot, newest: newest,
@@ -54,9 +51,7 @@ package final class SnapshotDriver {
                 links.volume, backlogs: links.backlogs, links.settings, foundation: foundation),
             logger: links.logger)
         worker.history = { links.store.membership.history }
-        (self.links, self.isDirectoryLost, lookDue, inspectionDue) = (
-            links, isDirectoryLost, links.now, links.now
-        )
+        (self.links, lookDue, inspectionDue) = (links, links.now, links.now)
     }
 
     /// Takes the mail, and looks at the volume when that is due. Returns whether it has looked.
@@ -71,7 +66,7 @@ package final class SnapshotDriver {
         worker.endTurn(at: links.now)
         guard !worker.isStopping else { return false }
         if draft == nil, links.now >= inspectionDue {
-            if !isDirectoryLost() { metrics.damaged.set(worker.inspect()) }
+            metrics.damaged.set(worker.inspect())
             inspectionDue = links.now + Self.inspectionInterval
         }
         guard links.now >= lookDue else { return false }
@@ -80,7 +75,7 @@ package final class SnapshotDriver {
     }
 
     private func look() {
-        if !isDirectoryLost() { worker.look(into: &outbox) }
+        worker.look(into: &outbox)
         links.switchboard.deliver(&outbox)
         metrics.missingSpace.set(worker.watch?.survey?.missing.bytes ?? 0)
         metrics.isMissing.set(worker.watch?.survey?.canRebuild == false)

@@ -45,8 +45,7 @@ final class ArchiveLink: Sendable {
     /// Starts the threads, unless the member has no archive. Nothing may have been applied yet.
     static func start(
         _ configuration: ServerConfiguration, directory: DataDirectory, store: MemberStore,
-        state: StoredState, logged: LogIndex,
-        telemetry: MemberTelemetry, threads: MemberThreads, links: MemberLinks
+        booted: borrowing Boot, telemetry: MemberTelemetry, threads: MemberThreads, links: MemberLinks
     ) throws -> ArchiveLink? {
         let flags = configuration.archive
         if flags.directory.isEmpty { return nil }
@@ -61,6 +60,7 @@ final class ArchiveLink: Sendable {
         settings.withoutSecrets = { $0.withoutPassword }
         settings.sparedDirectories = [directory.snapshots, directory.wal]
         settings.memberReserve = { [status = links.status] in UInt64(status.volume?.nextSnapshot.bytes ?? 0) }
+        let (state, logged, mayResume) = (booted.state, booted.lastLogged, !booted.isForced)
         let start = store.keyspace.moment(at: state.consistentIndex)
         let timeline = Timeline(
             start: start, term: state.consistentTerm, logged: logged,
@@ -72,7 +72,6 @@ final class ArchiveLink: Sendable {
             var thread = ArchiveBaseThread(link, links: links, folder: directory.snapshots)
             thread.run(beginningWith: view)
         }
-        let mayResume = !configuration.cluster.forceNewCluster
         try Thread(name: "archive") { [settings] in
             let disk = SystemDisk(sparesCache: true)
             let archiver = Archiver(settings, timeline: timeline, mayResume: mayResume, on: disk)

@@ -29,6 +29,9 @@ struct Booter {
         defer { listener?.close() }
         try refuseBootstrapBesideEtcd()
         var recovery = recovery
+        if configuration.cluster.forceNewCluster, !recovery.isForced {
+            logger.warning("\(forceIsSpent.text)", metadata: ["advice": "\(forceIsSpent.advice)"])
+        }
         recovery.makeRoomIfFull()
         try directory.prepare()
         if let listener {
@@ -38,8 +41,17 @@ struct Booter {
         }
         do throws(BootError) { return try recovery.run() } catch {
             guard case .lost(let loss, _) = error else { throw error }
-            throw .lost(loss, advice: advice.text(try? recovery.survey()))
+            let isSpent = configuration.cluster.forceNewCluster && !recovery.isForced
+            let note = isSpent ? ". \(forceIsSpent.text): \(forceIsSpent.advice)" : ""
+            throw .lost(loss, advice: advice.text(try? recovery.survey()) + note)
         }
+    }
+
+    var forceIsSpent: (text: String, advice: String) {
+        (
+            "--force-new-cluster is ignored, because it has acted at an earlier start",
+            "remove it from the settings. To force the member again: `rm \(directory.forceMark.shellWord)`"
+        )
     }
 
     var advice: LossAdvice {
@@ -74,10 +86,8 @@ struct Booter {
         recovery.skipsOldSegments = true
         recovery.mayHeal = configuration.mayHeal
         recovery.consent = consentToHealing
-        if configuration.cluster.forceNewCluster {
-            recovery.consent = consentToForce
-            recovery.forcedPeerURLs = NamedPeer(configuration).urls
-        }
+        if configuration.cluster.forceNewCluster { recovery.force(peerURLs: NamedPeer(configuration).urls) }
+        if recovery.isForced { recovery.consent = consentToForce }
         recovery.meanwhile = { read in
             let reading = BackgroundValue("outline", read)
             return { () throws(JournalError) in try reading.value() }
@@ -110,8 +120,7 @@ struct Booter {
 }
 
 extension ServerConfiguration {
-    /// A second start with --force-new-cluster would remove the members that were added since the first.
-    var mayHeal: Bool { diagnostics.isSelfHealing && !cluster.forceNewCluster }
+    var mayHeal: Bool { diagnostics.isSelfHealing }
 }
 
 extension DataDirectory {

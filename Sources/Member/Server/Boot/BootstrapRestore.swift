@@ -43,9 +43,13 @@ struct BootstrapRestore {
     /// A text that is equal on members that would restore the same state. Nil until a search has succeeded.
     var moment: String? {
         if let digest { return "the snapshot with SHA-256 \(String(decoding: digest.base64, as: UTF8.self))" }
-        guard let last = route?.last else { return nil }
-        let revision = if case .revision(let revision) = target { revision } else { last.revision }
-        return "revision \(revision) (archived up to index \(last.index.rawValue) at \(last.time))"
+        guard let route else { return nil }
+        let last = route.last
+        return "revision \(revision(of: route)) (archived up to index \(last.index.rawValue) at \(last.time))"
+    }
+
+    private func revision(of route: Route) -> Int64 {
+        if case .revision(let revision) = target { revision } else { route.last.revision }
     }
 
     /// Looks for the moment and verifies its files, unless that is done or has just failed.
@@ -54,10 +58,22 @@ struct BootstrapRestore {
         defer { searchDue = .now() + Self.searchPause }
         guard let catalog = Catalog.of(source) else { return verifySnapshot() }
         do throws(ArchiveError) {
-            (route, failure) = (try catalog.route(to: target), nil)
+            let found = try catalog.route(to: target)
+            failure = objection(to: found, in: catalog)
+            if failure == nil { route = found }
         } catch {
             failure = "--restore-from: \(error)"
         }
+    }
+
+    /// A --restore-to that was left in the settings would give up all that was written since it has acted.
+    private func objection(to route: Route, in catalog: Catalog) -> String? {
+        guard target != .newest, let later = catalog.successor(of: route, at: revision(of: route)) else {
+            return nil
+        }
+        return "--restore-to has been carried out before, and the cluster has written until "
+            + "\(later.last.time) since. Remove it (restore.to=newest in the Helm chart) to get these writes "
+            + "back. To give them up, set --restore-from=\(route.folder.shellWord)"
     }
 
     private mutating func verifySnapshot() {
@@ -77,10 +93,7 @@ struct BootstrapRestore {
         var plan = RestorePlan(
             source: source, dataDirectory: directory.root, members: bootstrap.founders,
             localID: bootstrap.localID)
-        (plan.target, plan.walDirectory, plan.bumpRevision) = (
-            target, directory.wal, RevisionBump.usualAmount
-        )
-        plan.compression = compression
+        (plan.target, plan.walDirectory, plan.compression) = (target, directory.wal, compression)
         do throws(TransferError) {
             let restore = Restore(plan)
             let report =

@@ -78,7 +78,7 @@ struct LossAdvice {
         return "`etcdutl snapshot restore \(source) --data-dir=\(target) --name=\(name.shellWord) "
             + "--initial-cluster=\(cluster.shellWord) "
             + "--initial-advertise-peer-urls=\(ownURLs.joined(separator: ",").shellWord) "
-            + "--bump-revision=1000000000 --mark-compacted && chown -R \(geteuid()):\(getegid()) \(target)`, "
+            + "&& chown -R \(geteuid()):\(getegid()) \(target)`, "
             + "then start with `--data-dir=\(target)`" + (hasOwnLogDirectory ? " and without --wal-dir" : "")
     }
 

@@ -1,4 +1,4 @@
-import Glibc
+import FileOwner
 import Journal
 import Logging
 import Net
@@ -18,24 +18,14 @@ final class DirectoryWatch: Sendable {
     private static let interval = Duration.milliseconds(500)
 
     private let log: String
-    /// They are kept open, so that no new folder can get the number of their inodes.
-    private let folders: [OpenFile]
 
-    init(_ directory: DataDirectory) throws {
-        log = directory.wal
-        folders = try [directory.snapshots, directory.wal].map { try SystemDisk().open($0, .read) }
-    }
+    init(_ directory: DataDirectory) { log = directory.wal }
 
-    deinit { for folder in folders { close(folder.descriptor) } }
-
-    /// The path of a folder that is no longer the one with which the member has started.
-    var lostFolder: String? {
-        folders.first { folder in
-            var (named, held) = (stat(), stat())
-            guard unsafe stat(folder.path, &named) == 0 else { return errno == ENOENT || errno == ENOTDIR }
-            guard unsafe fstat(folder.descriptor, &held) == 0 else { return false }
-            return (named.st_dev, named.st_ino) != (held.st_dev, held.st_ino)
-        }?.path
+    /// Ties the process to these folders. Has to be called once, when the start has made them.
+    static func open(_ directory: DataDirectory) throws {
+        for path in [directory.snapshots, directory.wal, directory.member] {
+            OpenedFolders.add(path, descriptor: try SystemDisk().open(path, .read).descriptor)
+        }
     }
 
     /// Watches on a thread of its own until the process ends, and reads the `DiskFacts` there.
@@ -50,6 +40,7 @@ final class DirectoryWatch: Sendable {
     }
 
     private func look(_ membership: Membership, _ status: MemberStatus, _ telemetry: MemberTelemetry) {
+        let lostFolder = OpenedFolders.lost
         if membership.members.contains(where: { !$0.isLearner && $0.id != membership.localID }) {
             // The scrubber finds segments that are missing, and the member heals.
             guard let lostFolder else { return }

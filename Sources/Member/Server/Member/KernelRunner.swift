@@ -62,7 +62,7 @@ struct KernelRunner: ThreadRunner, Sendable {
     private func runSnapshots() {
         let disk = MeasuringDisk(snapshots: links.metrics.snapshots, over: links.volume.disk)
         let directory = SnapshotDirectory(member.directory.snapshots, disk: disk)
-        assembly.makeSnapshotDriver(into: directory) { member.directoryWatch.lostFolder != nil }.run()
+        assembly.makeSnapshotDriver(into: directory).run()
     }
 
     func stop() { assembly.stop(on: self) }

@@ -24,7 +24,6 @@ final class Member: Sendable {
     let links: MemberLinks
     let telemetry: MemberTelemetry
     let ending: Ending
-    let directoryWatch: DirectoryWatch
     let diskFacts: DiskFacts
     let configuration: ServerConfiguration
     let directory: DataDirectory
@@ -58,7 +57,6 @@ final class Member: Sendable {
         self.healing = healing
         telemetry = try MemberTelemetry(
             configuration, loopCount: loopCount, log: log, registry: registry, metrics: metrics)
-        directoryWatch = try DirectoryWatch(directory)
         ending = Ending(logger: log.logger)
         let option = try TokenOption(configuration.security.authToken)
         let tokens = try option.makeProvider(simpleTTL: configuration.security.authTokenTTL)
@@ -78,17 +76,17 @@ final class Member: Sendable {
         links = try MemberLinks(
             configuration.settings(
                 of: booted.metadata.memberID, loopCount: loopCount, lastSnapshot: booted.lastSnapshot), store,
-            on: volume, isHealing: booted.isHealing, pacer: pacer,
+            on: volume, after: booted, pacer: pacer,
             boot: RequestIDs.Boot(member: booted.metadata.memberID, microseconds: WallTime.microseconds()),
             in: Surroundings(
-                now: { .now() },
+                now: { .now() }, timeOfDay: { Int64(WallTime.microseconds()) },
                 isDatabaseCold: { [keyspace = store.keyspace] in keyspace.environment.cache.isCold },
                 fail: { fail($0) }, logger: log.logger, metrics: metrics))
         diskFacts = DiskFacts(configuration, directory: directory, sizes: links.sizes, logger: log.logger)
         paging = try PagingThread()
         scrubber = try ScrubThread(every: configuration.diagnostics.scrubInterval, links)
         archive = try ArchiveLink.start(
-            configuration, directory: directory, store: store, state: booted.state, logged: booted.lastLogged,
+            configuration, directory: directory, store: store, booted: booted,
             telemetry: telemetry, threads: threads, links: links)
     }
 

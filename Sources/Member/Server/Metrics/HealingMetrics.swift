@@ -37,13 +37,20 @@ extension MemberLinks {
             .filter(exists)
         registry.computed("etcd_disk_broken_copies", "Damaged databases and WALs that are kept aside.")
             .compute { Double(copies.count(where: exists)) }
-        let mayHaveLost = status.health.fault == .healing || exists(directory.lostWrites)
+        let mayHaveLost = status.health.fault == .healing || bumpMark != nil || exists(directory.lostWrites)
         registry.computed(
             "etcd_server_has_lost_writes",
             "1 from a known loss of writes until member/lost-writes is deleted."
         )
         .compute { mayHaveLost && exists(directory.lostWrites) ? 1 : 0 }
+        let kept = registry.gauges(
+            "etcd_server_bump_kept_revision",
+            "The revision after which writes may have been lost when the revision was last bumped.", "cause")
+        registry.computed("etcd_server_bump_timestamp_seconds", "When the revision was last bumped, or 0.")
+            .compute { [store] in Double((store.membership.lastBump?.time ?? 0) / 1_000_000) }
         return { [self] in
+            kept.removeAll()
+            if let bump = store.membership.lastBump { kept.with("\(bump.cause)").set(Int(bump.kept)) }
             terms.removeAll()
             indexes.removeAll()
             for (name, last) in logEnds {

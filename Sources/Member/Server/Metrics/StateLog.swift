@@ -41,6 +41,13 @@ struct StateLog {
         case .alarmDisarmed(let alarm): logger.info("alarm disarmed", metadata: Self.fields(of: alarm))
         case .compacted(let revision):
             logger.info("compact tree index", metadata: ["revision": .stringConvertible(revision)])
+        case .bumped(let bump):
+            logger.warning(
+                "writes may be lost; raised the revision, compacted the history and retired all leases",
+                metadata: [
+                    "cause": "\(bump.cause)", "writes-lost-after-revision": .stringConvertible(bump.kept),
+                    "revision": .stringConvertible(bump.revision),
+                ])
         case .auth(let kind, let subject, let object):
             report(kind, Self.text(subject), Self.text(object))
         }

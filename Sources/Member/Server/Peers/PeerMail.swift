@@ -73,8 +73,9 @@ final class PeerMail: PeerHost {
 
     func removed(by id: MemberID) { ending.removed(saidBy: id, after: loop) }
 
-    func called(byCluster id: UInt64, from urls: [String]) {
-        supervisor?.handle(.called(byCluster: id, from: PeerReport.printable(urls: urls)))
+    func called(byCluster id: UInt64, from urls: [String], as member: MemberID) {
+        let call = Supervisor.Call(ofCluster: id, from: PeerReport.printable(urls: urls), to: member)
+        supervisor?.handle(.called(call))
     }
 
     /// Sends the messages of this pass. If the replica is too far behind they are dropped, which Raft allows.

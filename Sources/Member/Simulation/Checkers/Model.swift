@@ -198,9 +198,9 @@ struct Model {
         }
     }
 
-    /// What a member does that goes on alone after it has lost entries.
-    mutating func raiseRevision() {
-        revision += 1_000_000_000
+    /// Whether the new revision is high enough is for a `SurvivingCache` to judge.
+    mutating func execute(_ bump: RevisionBump) {
+        revision = bump.revision(after: revision)
         compacted = revision
     }
 

@@ -40,7 +40,7 @@ extension Referee {
 
     /// Lets the log part once from what it was, behind `index`. All members must be down.
     func allowLoss(after index: LogIndex) {
-        lossAllowedAfter = min(index, keptIndex)
+        (lossAllowedAfter, allowsBumps) = (min(index, keptIndex), true)
         leaders = [:]
         leases = LeaseChecker(skewPermille: leases.skewPermille)
     }
@@ -118,7 +118,7 @@ extension Referee {
 
     private func state(_ origin: Model, after entries: ArraySlice<Entry>) -> Model {
         entries.reduce(into: origin) { model, entry in
-            if raises.contains(entry.id) { model.raiseRevision() }
+            if let bump = RevisionBump(entry) { return model.execute(bump) }
             let proposed = RequestID.of(entry).flatMap { proposals[$0]?.operation }
             if let operation = proposed ?? Self.removal(in: entry) { _ = model.execute(operation) }
         }

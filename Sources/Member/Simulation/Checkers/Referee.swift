@@ -50,8 +50,10 @@ final class Referee {
     /// The members that have no clients, because their files may be of an earlier history.
     var suspects: Set<MemberID> = []
     var lossAllowedAfter: LogIndex?
-    /// The places in the log at which a start has raised the revision. No WAL has an entry there.
-    var raises: Set<EntryID> = []
+    /// Whether an operator or damage may have cost answered writes.
+    var allowsBumps = false
+    /// Those to which any history has jumped.
+    private(set) var bumpedRevisions: [Int64] = []
 
     init(keys: Int, minimumTTL: Int64, leases: LeaseChecker) {
         model = Model(keys: keys, minimumTTL: minimumTTL)
@@ -104,8 +106,12 @@ final class Referee {
     }
 
     private func execute(_ entry: Entry) {
-        if raises.contains(entry.id) { model.raiseRevision() }
         if entry.data.isEmpty { return }
+        if let bump = RevisionBump(entry) {
+            expect(allowsBumps, "the revision is raised at \(entry.index.rawValue), although nothing is lost")
+            model.execute(bump)
+            return bumpedRevisions.append(model.revision)
+        }
         if !suspects.isEmpty, proposals[RequestID.of(entry) ?? 0] == nil, let forced = Self.removal(in: entry)
         {
             _ = model.execute(forced)

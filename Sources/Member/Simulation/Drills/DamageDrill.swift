@@ -12,6 +12,8 @@ final class DamageDrill {
     enum Step {
         case shrink, grow, shortenVolume, leaveSnapshotsOut
         case harm(Harm, isForced: Bool)
+        /// The voters all lose their last answered write.
+        case cutEveryWAL
     }
 
     enum Harm: CaseIterable {
@@ -27,6 +29,7 @@ final class DamageDrill {
     private let drill: Drill
     private var chance: Chance
     private var checker: LastCopyChecker
+    private var cache = SurvivingCache()
 
     init(seed: UInt64, trace: Trace) throws {
         var (scenario, chance) = (Scenario.drill, Chance(seed: seed))
@@ -54,7 +57,9 @@ final class DamageDrill {
 
     private func drawStep() -> Step {
         let harm = Step.harm(chance.pick(Harm.allCases), isForced: chance.happens(350))
-        return chance.pick([.shrink, .shrink, .grow, .shortenVolume, .leaveSnapshotsOut, harm, harm, harm])
+        return chance.pick([
+            .shrink, .shrink, .grow, .shortenVolume, .leaveSnapshotsOut, .cutEveryWAL, harm, harm, harm,
+        ])
     }
 
     private func take(_ step: Step) throws {
@@ -77,6 +82,12 @@ final class DamageDrill {
         case .leaveSnapshotsOut:
             for member in drill.machines { member.isOverloaded = true }
         case .harm(let harm, let isForced): try strike(chance.pick(serving), by: harm, isForced: isForced)
+        case .cutEveryWAL:
+            let members = serving
+            members.forEach(drill.kill)
+            members.forEach(cutWAL)
+            for member in members { member.launch() }
+            drill.wait(seconds: 20) { !drill.leaders.isEmpty }
         }
     }
 
@@ -143,6 +154,9 @@ final class DamageDrill {
             }
             guard isAnswered else { return false }
             checker.answered(puts, through: revision)
+        }
+        if let running = drill.leaders.first?.running, let wrong = cache.resume(at: running.reader) {
+            referee.fail(wrong)
         }
         return true
     }

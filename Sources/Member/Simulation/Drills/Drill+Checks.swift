@@ -38,6 +38,7 @@ extension Drill {
         machines.filter(\.isServing).forEach(publish)
         let committing = leaders.filter(write).map { contents[$0.place].history }
         referee.expect(Set(committing).count == committing.count, "two leaders of one history commit")
+        serveSurvivors()
         let before = Set(contents.flatMap(\.keys))
         for member in machines where member.isServing { contents[member.place].keys = keys(of: member) }
         let lost = before.subtracting(contents.flatMap(\.keys)).sorted()
@@ -95,7 +96,9 @@ extension Drill {
     private func noteHistories() {
         for leader in leaders {
             // Machines that are all empty bootstrap a history of their own.
-            if contents[leader.place].history == nil { newest.history += 1 }
+            if contents[leader.place].history == nil {
+                (newest.history, survivors) = (newest.history + 1, Survivors())
+            }
             let history = contents[leader.place].history ?? newest.history
             for member in machines where member.follows(leader) { contents[member.place].history = history }
             if history == newest.history, let running = leader.running {
@@ -140,6 +143,6 @@ extension Drill {
 
     private func keys(of member: Member) -> Set<Int> {
         let state = member.running.flatMap { try? ObservedState($0.store, reader: $0.reader) }
-        return Set(state?.pairs.map(\.key) ?? [])
+        return Set(state?.pairs.map(\.key) ?? []).subtracting([Self.electionKey])
     }
 }

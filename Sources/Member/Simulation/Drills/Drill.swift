@@ -29,6 +29,7 @@ final class Drill {
     /// The newest history, and its voters as its leader last had them.
     var newest: (history: Int, voters: [MemberID])
     var nextKey = 0
+    var survivors = Survivors()
     /// In the order in which steps name them.
     private(set) var machines: [Member]
     /// The disk that was last taken out of each machine, by its place.
@@ -44,6 +45,7 @@ final class Drill {
         settle()
         machines = leaders + machines.filter { $0.running?.leads != true }
         try saveBackup()
+        passElectionOn()
         settle()
     }
 
@@ -147,12 +149,23 @@ final class Drill {
 
     func force(_ member: Member) {
         machines.forEach(kill)
+        forgetSurvivorsUnlessOutvoted(member)
         member.isForced = true
         member.launch()
         wait(seconds: 10) { member.isServing }
         member.isForced = false
         newest = (newest.history + 1, [member.id])
         contents[member.place].history = newest.history
+    }
+
+    /// One of at most two voters has every write of its own history, and cannot know of another one.
+    private func forgetSurvivorsUnlessOutvoted(_ member: Member) {
+        let voters = (try? member.recovery.survey().configuration()?.voters) ?? []
+        let own = contents[member.place]
+        let lacksKeys = contents.contains { !$0.keys.isSubset(of: own.keys) }
+        guard voters.count <= 2, voters.contains(member.id), own.history != newest.history || lacksKeys
+        else { return }
+        survivors = Survivors()
     }
 
     /// Both conversions need real files.

@@ -69,8 +69,6 @@ extension Administrator {
         others.forEach(cluster.operating.retire)
         suspect([survivor])
         referee.allowLoss(after: index)
-        // A start that raises the revision is not compared before it has done that.
-        if let (state, index) = survivor.stored { referee.past.lastSeen[survivor.id] = (index, state.digest) }
         survivor.isForced = true
         start([survivor])
         recover(.byItself)
@@ -108,7 +106,7 @@ extension Administrator {
             guard let span = Catalog(cluster.archiveFolder)?.spans.last else {
                 return referee.fail("the archive has nothing to restore")
             }
-            let revision = max(span.first.revision, span.last.revision - Int64(chance.below(30)))
+            let revision = max(oldestRevision(of: span), span.last.revision - Int64(chance.below(30)))
             cluster.note("operator: restores revision \(revision)")
             let restored = try ArchiveChecker(cluster: cluster).replay(.revision(revision), from: span.folder)
             suspect(members)
@@ -119,6 +117,11 @@ extension Administrator {
         }
         start(members)
         recover(.byItself, members.filter { $0 !== leftOut })
+    }
+
+    /// The span has every revision from this one on. A bump may have skipped earlier ones.
+    func oldestRevision(of span: MomentSpan) -> Int64 {
+        max(span.first.revision, referee.bumpedRevisions.last { $0 <= span.last.revision } ?? 1)
     }
 
     /// The member must be down.

@@ -100,7 +100,7 @@ extension Administrator {
         stop(members)
         then { [self] in
             guard let span = Catalog(cluster.archiveFolder)?.spans.last,
-                span.last.revision - span.first.revision >= members.count
+                span.last.revision - oldestRevision(of: span) >= members.count
             else { return }
             suspect(members)
             for (place, member) in members.enumerated() {

@@ -11,6 +11,8 @@ final class Administrator {
     var chance: Chance
     /// A directory of each member from before each incident.
     var shelf: [DirectoryCopy] = []
+    /// Nil during an incident that takes the cluster back in a way which no member can notice.
+    private var cache: SurvivingCache? = SurvivingCache()
     private var agenda: [Step] = []
     private var planned: [Step] = []
 
@@ -31,6 +33,7 @@ final class Administrator {
             then { [self] in
                 cluster.note("incident: \(incident)")
                 shelf += try members.map(DirectoryCopy.init(of:))
+                cache = incident.mayGoUnnoticed ? nil : cache ?? SurvivingCache()
                 plan(incident)
             }
             checkArchive()
@@ -41,8 +44,16 @@ final class Administrator {
 
     /// Does the step that is due.
     func act() {
+        resumeCache()
         do { try agenda.removeFirst().work() } catch { referee.fail("the operator fails: \(error)") }
         scheduleNext()
+    }
+
+    private func resumeCache() {
+        guard let leader, !leader.isSuspect, let running = leader.running,
+            running.published.rawValue == referee.log.count, let wrong = cache?.resume(at: running.reader)
+        else { return }
+        referee.fail(wrong)
     }
 
     /// Drops the steps that are left, which keep this object alive.

@@ -50,6 +50,12 @@ enum Incident: CaseIterable {
     ]
     static let ofVolumes: [Incident] = [.loseVolumes, .loseMostVolumes, .loseAllVolumes]
 
+    /// Whether it can leave files that are sound, and show no trace of the writes that they lack.
+    var mayGoUnnoticed: Bool {
+        [.rollBackAllToRunningCopies, .rollBackAll, .bringForeignFiles, .foundAnew, .loseAllVolumes]
+            .contains(self)
+    }
+
     /// Whether it can happen to a member that is alone.
     var suitsOneMember: Bool { ![.rollBackOne, .loseLogs, .clockSlow].contains(self) }
 }

@@ -13,8 +13,9 @@ extension Member {
     private static let archiveInterval: UInt64 = 500_000
 
     /// Nothing may have been applied yet.
-    func makeArchive(_ machine: StateMachine, logged: LogIndex, pacer: Pacer) throws -> (Timeline, Archiver)?
-    {
+    func makeArchive(_ machine: StateMachine, after booted: borrowing Boot, pacer: Pacer) throws -> (
+        Timeline, Archiver
+    )? {
         guard cluster.scenario.hasArchive, !isLeftOut else { return nil }
         var settings = ArchiveSettings(
             directory: cluster.archiveFolder, identity: LogMetadata(memberID: id, clusterID: cluster.id),
@@ -24,9 +25,11 @@ extension Member {
         // A new base would hide it if a suspect continued the wrong files.
         if !isSuspect { settings.retention = Retention(sizeMax: cluster.scenario.archiveSizeMax) }
         let timeline = Timeline(
-            start: moment(machine), term: machine.consistentTerm, logged: logged,
+            start: moment(machine), term: machine.consistentTerm, logged: booted.lastLogged,
             savedAt: directory.member + "/archive-times", settings, pacer: pacer)
-        return (timeline, Archiver(settings, timeline: timeline, mayResume: !isForced, on: SystemDisk()))
+        return (
+            timeline, Archiver(settings, timeline: timeline, mayResume: !booted.isForced, on: SystemDisk())
+        )
     }
 
     /// Has to be called after the apply worker has applied these entries, or a snapshot for nil.

@@ -27,7 +27,6 @@ extension Member {
             if !wasDamaged { try verifySnapshotFiles() }
             let booted = try recoverOrHeal(recovery)
             isHealing = booted.isHealing
-            reportRaisedRevision(at: booted.state.consistentIndex, in: booted.state.consistentTerm)
             if booted.environment.hasCompressedValues { cluster.count(.compressedDatabaseIsOpened) }
             // A member that was removed is forced under a new id.
             if isForced, cluster.scenario.isDrill { id = booted.metadata.memberID }
@@ -79,7 +78,7 @@ extension Member {
                 members: [])
         }
         recovery.isFounder = isFounder
-        if isForced { recovery.forcedPeerURLs = [url] }
+        if isForced { recovery.force(peerURLs: [url]) }
         recovery.appliedMax = cluster.scenario.replica.catchUpEntries
         recovery.logOptions = LogOptions(segmentSize: cluster.scenario.segmentSize, preparation: .onTheSpot)
         recovery.logOptions.marksSyncs = true

@@ -77,22 +77,6 @@ extension Member {
         disk.damage(record.path) { $0.replaceSubrange(end - size..<end, with: repeatElement(0, count: size)) }
     }
 
-    /// Tells the referee of the entries that a start has applied before it has raised the revision, if it
-    /// has. The operator then deletes the note of that.
-    func reportRaisedRevision(at index: LogIndex, in term: Term) {
-        guard (try? disk.remove(directory.lostWrites)) != nil else { return }
-        try? disk.syncDirectory(directory.member)
-        cluster.note("member \(place) has raised its revision at index \(index.rawValue)")
-        var entries: [Entry] = []
-        for record in loggedEntries {
-            entries = entries.prefix { $0.index < record.entry.index } + [record.entry]
-        }
-        for entry in entries { cluster.referee.committed(entry, by: id) }
-        let raise = Entry(id: EntryID(term: term, index: index), data: [])
-        cluster.referee.raises.insert(raise.id)
-        cluster.referee.committed(raise, by: id)
-    }
-
     /// The index up to which the database and the log together hold the committed entries.
     var heldIndex: LogIndex {
         let committed = cluster.referee.log

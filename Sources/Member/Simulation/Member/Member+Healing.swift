@@ -25,7 +25,9 @@ extension Member {
         var recovery = recovery
         recovery.mayHeal = wasDamaged
         let start = healingStart.take()
-        recovery.consent = { [self] survey in isForced ? .granted(.init(identity)) : consent(survey, start) }
+        recovery.consent = { [self, isForced = recovery.isForced] survey in
+            isForced ? .granted(.init(identity)) : consent(survey, start)
+        }
         return try recovery.run()
     }
 
@@ -60,6 +62,7 @@ extension Member {
     /// after that.
     func observeStalemate(_ running: Running) {
         let stalemate = running.replica.stalemate
+        if stalemate.abandonedAfter != nil { cluster.referee.allowsBumps = true }
         guard cluster.administrator == nil, stalemate.abandonedAfter != nil, !running.hasAbandoned else {
             return
         }
@@ -79,10 +82,9 @@ extension Member {
         disk = disk.afterExit()
     }
 
-    func endHealing(_ running: Running) {
-        running.links.endHealing()
-        // The operator deletes the note of a loss, which `reportRaisedRevision` would take for its own.
-        if (try? disk.remove(directory.lostWrites)) != nil { try? disk.syncDirectory(directory.member) }
+    func endRecovery(_ running: Running) {
+        running.links.endRecovery()
+        guard isHealing else { return }
         cluster.note("member \(place) has healed")
         isHealing = false
     }

@@ -136,6 +136,11 @@ final class Member {
         return origin + UInt64(Int64(moment.microseconds) + drift)
     }
 
+    /// Microseconds since 1970. A run begins a year after the clock of a `RevisionBump` does.
+    var timeOfDay: Int64 {
+        RevisionBump.epoch + 365 * 86_400_000_000 + Int64(cluster.now.microseconds) + timeError
+    }
+
     /// The time that the workers are told.
     var now: MonotonicTime { MonotonicTime(nanoseconds: Int64(clock(at: cluster.now)) * 1000) }
 

@@ -64,7 +64,7 @@ final class Running {
     /// The last flushes in which a compaction could have gone on, and has not.
     var idleFlushCount = 0
 
-    lazy var snapshots = assembly.makeSnapshotDriver(into: recorder.member.snapshots) { false }
+    lazy var snapshots = assembly.makeSnapshotDriver(into: recorder.member.snapshots)
     /// True from the beginning of a snapshot file until it is written.
     var holdsImage = false
     /// The file that is written, and not finished.
@@ -106,14 +106,14 @@ final class Running {
         let pacer = Pacer(scenario.pacing) { [clock = member.cluster.clock] in clock.now }
         member.disk.pace(by: pacer)
         links = try MemberLinks(
-            settings, store, on: member.recovery.volume, isHealing: booted.isHealing, pacer: pacer,
+            settings, store, on: member.recovery.volume, after: booted, pacer: pacer,
             boot: source,
             in: recorder.surroundings)
         bells = links.switchboard.simulatedBells
         machine = links.makeMachine(booted.state)
         if let size = serving.previousBytesMax { machine.previousBytesMax = size }
         failurePolicy = FailurePolicy(after: booted.start, store.membership, on: links.volume, mayHeal: true)
-        archive = try member.makeArchive(machine, logged: booted.lastLogged, pacer: pacer)
+        archive = try member.makeArchive(machine, after: booted, pacer: pacer)
         archive?.timeline.followWAL { [status = links.status] in status.durableIndex }
         assembly = try recorder.assemble(booted, links, Unshared(machine))
         let replica = assembly.workers.replica.work { $0.worker.replica }
@@ -157,7 +157,8 @@ private struct Unshared<Value>: @unchecked Sendable {
 extension Recorder {
     fileprivate var surroundings: Surroundings {
         Surroundings(
-            now: { [self] in member.now }, isDatabaseCold: { [self] in records.isCold }, fail: fail,
+            now: { [self] in member.now }, timeOfDay: { [self] in member.timeOfDay },
+            isDatabaseCold: { [self] in records.isCold }, fail: fail,
             logger: Member.logger, metrics: Member.metrics, witness: self)
     }
 

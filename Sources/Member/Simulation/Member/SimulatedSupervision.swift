@@ -135,7 +135,7 @@ final class SimulatedSupervision: SupervisorHost {
     func serve() {
         guard let running = member.running else { return }
         running.isReady = true
-        if member.isHealing { member.endHealing(running) }
+        member.endRecovery(running)
     }
 
     func discardState(reason: String) {

@@ -40,7 +40,7 @@ extension Etcdctl {
         let status: Int32
         do {
             status = try await lock.run { _ in
-                try await Subprocess.run(program, variables: variables, grace: grace)
+                try await LockKeeper.run(program, variables: variables, grace: grace)
             }
         } catch let error as EtcdError where error.code == .aborted {
             throw Exit(.error, "session expired")

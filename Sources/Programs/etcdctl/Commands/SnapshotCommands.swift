@@ -41,11 +41,12 @@ extension Etcdctl {
     /// Answers the version of the server that wrote the database, where that is known.
     private static func save(_ client: Client, _ file: SnapshotFile) async throws -> String {
         var version = ""
-        var received: UInt64 = 0
+        var (received, isUnconfirmed) = (0 as UInt64, false)
         do {
             var bar: ProgressBar?
             for try await part in try await client.snapshot() {
                 received += UInt64(part.bytes.count)
+                isUnconfirmed = part.isUnconfirmed
                 if !part.version.isEmpty { version = part.version }
                 if let problem = file.write(part.bytes.array) { throw file.abandon(problem) }
                 let shown =
@@ -60,6 +61,11 @@ extension Etcdctl {
         // Pages, and 32 bytes of SHA-256 behind them.
         if received % 512 != 32 { throw file.abandon("sha256 checksum not found [bytes: \(received)]") }
         try file.finish()
+        if isUnconfirmed {
+            report(
+                "Warning: the member reaches no majority, so the backup may lack answered writes. Keep "
+                    + "earlier backups, and compare the other members' with `etcdutl snapshot status`")
+        }
         return version
     }
 
@@ -79,8 +85,7 @@ extension Etcdctl {
         "skip-hash-check", false,
         "Ignore snapshot integrity hash value (required if copied from data directory)")
     private static let marksCompacted = Flag(
-        "mark-compacted", false, "Mark the latest revision after restore as the point of scheduled compaction"
-    )
+        "mark-compacted", false, "Changes nothing: the history is compacted anyway")
     /// Those that are handed on as they are.
     private static let restoreTexts = [
         Flag("data-dir", [UInt8](), "Path to the output data directory"),
@@ -95,7 +100,7 @@ extension Etcdctl {
         Flag(
             "initial-advertise-peer-urls", Array("http://localhost:2380".utf8),
             "List of this member's peer URLs to advertise to the rest of the cluster"),
-        Flag("bump-revision", [UInt8](), "How much to increase the latest revision after restore"),
+        Flag("bump-revision", [UInt8](), "The least by which the revision is raised; 0 keeps it"),
         Flag("to-revision", [UInt8](), "Revision to restore from an archive (default: the newest)"),
         Flag("to-time", [UInt8](), "Time to restore from an archive, as 2026-11-22T09:05:54Z"),
         Flag("initial-memory-map-size", [UInt8](), "Understood, and without a meaning here").hidden,

@@ -117,6 +117,7 @@ extension [UInt8] {
         appendField(116, message.remarks.askerTerm?.rawValue ?? 0)
         appendField(117, message.remarks.durable?.rawValue ?? 0)
         appendField(118, UInt64(message.remarks.takesDurable ? 1 : 0))
+        appendField(119, message.remarks.memory?.rawValue ?? 0)
     }
 
     /// Field 9 of a message without a snapshot: empty metadata with an empty configuration, zeros included.
@@ -165,6 +166,7 @@ extension WireMessage {
             case 116: message.remarks.askerTerm = Term(try field.number(116))
             case 117: message.remarks.durable = LogIndex(try field.number(117))
             case 118: message.remarks.takesDurable = try field.number(118) != 0
+            case 119: message.remarks.memory = VoterMemory(rawValue: try field.number(119))
             default: break
             }
         }

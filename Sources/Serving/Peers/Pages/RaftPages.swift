@@ -94,8 +94,8 @@ final class RaftPages: WebApplication {
     private func openStream(_ request: WebRequest, _ responder: WebResponder) {
         if let refusal = PeerHeaders.refusal(request, method: "GET", context.identity) {
             let cluster = request.header(PeerHeaders.cluster).flatMap { UInt64($0, radix: 16) }
-            if let cluster, cluster != context.identity.cluster {
-                context.host?.called(byCluster: cluster, from: PeerHeaders.senderURLs(request))
+            if let cluster, let member = request.header(PeerHeaders.to).flatMap({ MemberID(hex: $0) }) {
+                context.host?.called(byCluster: cluster, from: PeerHeaders.senderURLs(request), as: member)
             }
             return respond(responder, refusal)
         }

@@ -16,7 +16,7 @@ final class MaintenanceService {
     let requests: EngineRequests
     /// Calls that wait for the maintenance thread. They have no timeout, because a defragmentation may take
     /// minutes.
-    private var operations: [UInt64: (call: GRPCCall, method: Method)] = [:]
+    private var operations: [UInt64: (call: GRPCCall, method: Method, isCurrent: Bool)] = [:]
     /// Snapshot streams that have sent all that was written so far.
     private var starving: [UInt64: SnapshotStream] = [:]
     private var moves: [LeadershipMove] = []
@@ -69,34 +69,37 @@ final class MaintenanceService {
         requests.reserveAnswer(
             for: call, .snapshot, bytes: SnapshotStream.workingBytes,
             staysUnread: { [requests] in requests.unread.isFurther(backup: call) }
-        ) { [self] in perform(.snapshot, for: call, .snapshot) }
+        ) { [self] in perform(.snapshot, for: call, .snapshot, isCurrent: isCurrent) }
     }
 
     /// Whether no call waits for the maintenance thread.
     /// Backups are left out, because they may wait behind one that its client does not read.
     var isIdle: Bool { operations.values.allSatisfy { $0.1 == .snapshot } }
 
-    func perform(_ operation: MaintenanceOperation, for call: GRPCCall, _ method: Method) {
+    /// `isCurrent` is false for a backup that no majority has confirmed.
+    func perform(
+        _ operation: MaintenanceOperation, for call: GRPCCall, _ method: Method, isCurrent: Bool = true
+    ) {
         let id = requests.drawID()
-        operations[id] = (call, method)
+        operations[id] = (call, method, isCurrent)
         context.engine.perform(id, operation)
     }
 
     /// Answers the call that waits for a maintenance operation.
     func performed(_ id: UInt64, _ result: MaintenanceResult) {
-        guard let (call, method) = operations.removeValue(forKey: id), call.isOpen else {
+        guard let (call, method, isCurrent) = operations.removeValue(forKey: id), call.isOpen else {
             if case .snapshot(let copy, _) = result { copy.cancel() }
             return
         }
         responder.refreshTerm()
-        finishMaintenance(id, call, method, result)
+        finishMaintenance(id, call, method, result, isCurrent: isCurrent)
     }
 
     /// Lets a snapshot stream go on.
     func copied(_ id: UInt64) { starving.removeValue(forKey: id)?.fill() }
 
     private func finishMaintenance(
-        _ id: UInt64, _ call: GRPCCall, _ method: Method, _ result: MaintenanceResult
+        _ id: UInt64, _ call: GRPCCall, _ method: Method, _ result: MaintenanceResult, isCurrent: Bool
     ) {
         let revision = context.keyspace.currentRevision
         switch result {
@@ -113,7 +116,7 @@ final class MaintenanceService {
             let stream = SnapshotStream(responder, call, copy, size: size, version: version) {
                 [weak self] in self?.starving[id] = $0
             }
-            stream.start()
+            stream.start(isConfirmed: isCurrent)
         case .prefixes(let rows): responder.respond(call, method, PrefixesResponse(rows).encoded)
         case .compacted: responder.finish(call, method, GRPCStatus(.compacted))
         case .futureRevision: responder.finish(call, method, GRPCStatus(.futureRevision))
@@ -197,7 +200,7 @@ final class MaintenanceService {
     }
 
     func endAll(_ status: GRPCStatus) {
-        for (call, method) in operations.values { responder.finish(call, method, status) }
+        for (call, method, _) in operations.values { responder.finish(call, method, status) }
         operations.removeAll()
         for move in moves { responder.finish(move.call, .moveLeader, status) }
         moves.removeAll()

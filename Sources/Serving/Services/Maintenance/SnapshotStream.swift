@@ -2,6 +2,7 @@ import EtcdAPI
 import FoundationEssentials
 import HTTP
 import SwiftProtobuf
+import Wire
 
 /// Sends a copy of the database in blobs of 32 KiB, then one message whose blob is the SHA-256 of all
 /// of them.
@@ -23,6 +24,7 @@ final class SnapshotStream: GRPCHandler {
     /// Bytes of the database that were not sent yet.
     private var remaining: UInt64
     private var isOver = false
+    private var isConfirmed = true
 
     /// `size` does not count the SHA-256. Whoever is told `waitForWriter` calls `fill` when the copy wakes
     /// its reader.
@@ -39,7 +41,8 @@ final class SnapshotStream: GRPCHandler {
     }
 
     /// The call owns the stream from here on.
-    func start() {
+    func start(isConfirmed: Bool) {
+        self.isConfirmed = isConfirmed
         call.handler = self
         fill()
     }
@@ -71,11 +74,12 @@ final class SnapshotStream: GRPCHandler {
     }
 
     private func send(_ blob: [UInt8]) {
-        let message = SnapshotResponse.with {
+        var message = SnapshotResponse.with {
             $0.remainingBytes = remaining
             $0.blob = Data(blob)
             $0.version = version
         }.encoded
+        message.appendField(SnapshotResponse.unconfirmedNumber, !isConfirmed)
         responder.send(call, .snapshot, message)
     }
 

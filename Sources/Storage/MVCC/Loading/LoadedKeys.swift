@@ -13,7 +13,7 @@ import Pacing
 struct LoadedKeys {
     let index: KeyIndex
     private let newest: Int64
-    /// The revisions of the records without a key, in order. `snapshot restore --bump-revision` leaves one at
+    /// The revisions of the records without a key, in order. A bump of the revision leaves one at
     /// the new revision; nobody can read it, but every hash includes it.
     let blanks: [Int64]
     private let scheduled: Int64

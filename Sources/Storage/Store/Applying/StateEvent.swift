@@ -16,6 +16,7 @@ package enum StateEvent: Sendable, Equatable {
     case version2Write(LogIndex, key: String)
     /// History before this revision cannot be read any more.
     case compacted(Int64)
+    case bumped(BumpRecord)
     /// A request of the Auth service that changed something, with its first two fields: the user or role it
     /// is about, and what that one got or lost.
     case auth(InternalRaftRequest.Kind, subject: [UInt8], object: [UInt8])

@@ -59,7 +59,7 @@ extension StateMachine {
         return .leaseCheckpoint(revision: keyspace.currentRevision)
     }
 
-    private func store(_ record: LeaseRecord) {
+    func store(_ record: LeaseRecord) {
         changes.append(BucketChange(.lease, key: record.bucketKey, value: record.encoded))
     }
 }

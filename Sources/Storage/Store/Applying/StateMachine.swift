@@ -141,7 +141,11 @@ package final class StateMachine {
             return applyV2(bare, into: &results)
         }
         listedDifferences = request.differences
-        guard let kind = request.kind else { return .unknownRequest }
+        guard let kind = request.kind else {
+            guard let bump = RevisionBump(entry) else { return .unknownRequest }
+            apply(bump, at: entry.index)
+            return nil
+        }
         if kind == .v2 {
             guard let bare = BareRequest(decoding: bytes.extracting(request.at)) else { return .unreadable }
             return applyV2(bare, into: &results)

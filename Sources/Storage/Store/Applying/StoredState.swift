@@ -23,6 +23,7 @@ package struct StoredState: Sendable, Equatable {
     package var clusterVersion: ClusterVersion?
     package var downgrade = DowngradeTarget(enabled: false, version: "")
     package var hasEtcd = false
+    package var lastBump: BumpRecord?
     var refusedLearners: [MemberID: ClusterMember] = [:]
     package var auth = StoredAuth()
 
@@ -102,6 +103,7 @@ package struct StoredState: Sendable, Equatable {
                 return clusterVersion != nil
             }
             if key == Membership.etcdRecord.key { hasEtcd = true }
+            if key == BumpRecord.key { lastBump = BumpRecord(decoding: value) }
             if key.starts(with: Membership.refusedLearnerPrefix) {
                 guard let learner = ClusterMember(json: value) else { return false }
                 refusedLearners[learner.id] = learner
@@ -162,7 +164,7 @@ package struct StoredState: Sendable, Equatable {
         let history: History
         do { history = try self.history(beside: keyspace) } catch { throw .keys(error) }
         (membership.lineage, membership.origin) = (history.lineage, history.origin ?? 0)
-        membership.forcedRemovals = forcedRemovals
+        (membership.forcedRemovals, membership.lastBump) = (forcedRemovals, lastBump)
         membership.restore(
             members: members, removed: removed, clusterVersion: clusterVersion, downgrade: downgrade,
             refusedLearners: refusedLearners)

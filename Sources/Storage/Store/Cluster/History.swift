@@ -56,15 +56,20 @@ extension StoredState {
     /// As far as it is stored. The origin of a restore is derived when its keys are loaded.
     package var history: History { History(lineage: stamp?.lineage ?? .unknown, origin: stamp?.origin ?? 0) }
 
+    /// Whether etcd's etcdutl has made this state, and no entry has followed. It has keys, although its log
+    /// has only the entries that add the members.
+    package func isRestoredByEtcd(beside keyspace: Keyspace) -> Bool {
+        stamp == nil && keyspace.currentRevision > 1 && consistentTerm.rawValue <= 1
+            && consistentIndex.rawValue == members.count
+    }
+
     /// `history`, with the origin of a restore that no request has followed yet.
     ///
-    /// It is derived here and not by the restore, because that may have been made by etcd's etcdutl. Such a
-    /// state has keys, although its log has only the entries that add the members.
+    /// It is derived here and not by the restore, because that may have been made by etcd's etcdutl.
     func history(beside keyspace: Keyspace) throws(MVCCError) -> History {
-        let isRestoredByEtcd =
-            stamp == nil && keyspace.currentRevision > 1 && consistentTerm.rawValue <= 1
-            && consistentIndex.rawValue == members.count
-        guard isRestoredByEtcd || history == History(lineage: .restored, origin: 0) else { return history }
+        guard isRestoredByEtcd(beside: keyspace) || history == History(lineage: .restored, origin: 0) else {
+            return history
+        }
         let selection = try keyspace.beginWrite().select(.all)
         defer { selection.release() }
         var checksum = ContentChecksum()

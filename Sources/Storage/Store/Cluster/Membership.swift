@@ -23,6 +23,7 @@ package final class Membership: Sendable {
         var members: [MemberID: ClusterMember] = [:]
         var removed: Set<MemberID> = []
         var forcedRemovals: [MemberID: ForcedRemoval] = [:]
+        var lastBump: BumpRecord?
         var clusterVersion: ClusterVersion?
         var downgrade = DowngradeTarget(enabled: false, version: "")
         var hasEtcd = false
@@ -72,6 +73,12 @@ package final class Membership: Sendable {
     package internal(set) var forcedRemovals: [MemberID: ForcedRemoval] {
         get { state.withLock { $0.forcedRemovals } }
         set { state.withLock { $0.forcedRemovals = newValue } }
+    }
+
+    /// Nil if the cluster has never gone on after a loss of writes.
+    package internal(set) var lastBump: BumpRecord? {
+        get { state.withLock { $0.lastBump } }
+        set { state.withLock { $0.lastBump = newValue } }
     }
 
     /// All members by ascending id.

@@ -1,18 +1,21 @@
 import Wire
 
 /// A lease as bucket `lease` stores it: leasepb.Lease {1 ID, 2 TTL, 3 RemainingTTL}, zeros left out;
-/// the bucket's key is the id in 8 big-endian bytes.
+/// the bucket's key is the id in 8 big-endian bytes. Field 100 is `isRetired`, which etcd does not have.
 package struct LeaseRecord: Sendable, Equatable {
     package var id: Int64
     /// Granted, in seconds.
     package var ttl: Int64
     /// As the last checkpoint said, in seconds; 0 when there was none since the last renewal.
     package var remainingTTL: Int64
+    /// Whether the lease is from before a `RevisionBump`, and can only run out.
+    package var isRetired: Bool
 
-    package init(id: Int64, ttl: Int64, remainingTTL: Int64 = 0) {
+    package init(id: Int64, ttl: Int64, remainingTTL: Int64 = 0, isRetired: Bool = false) {
         self.id = id
         self.ttl = ttl
         self.remainingTTL = remainingTTL
+        self.isRetired = isRetired
     }
 
     package init(decoding bytes: borrowing RawSpan) throws(WireError) {
@@ -24,6 +27,7 @@ package struct LeaseRecord: Sendable, Equatable {
             case 1: id = Int64(bitPattern: number)
             case 2: ttl = Int64(bitPattern: number)
             case 3: remainingTTL = Int64(bitPattern: number)
+            case 100: isRetired = number != 0
             default: break
             }
         }
@@ -34,6 +38,7 @@ package struct LeaseRecord: Sendable, Equatable {
         bytes.appendField(1, id)
         bytes.appendField(2, ttl)
         bytes.appendField(3, remainingTTL)
+        bytes.appendField(100, isRetired)
         return bytes
     }
 

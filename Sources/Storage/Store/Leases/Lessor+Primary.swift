@@ -11,6 +11,7 @@ extension Lessor {
         case needsCheckpointReset
         /// The lease has expired and is being revoked. The answer is a TTL of 0 when it is gone.
         case expired
+        /// There is no such lease, or it is retired. Its holder has to get a new one.
         case notFound
         case notPrimary
     }
@@ -24,7 +25,7 @@ extension Lessor {
     package func renew(id: Int64, at now: Duration) -> Renewal {
         state.withLock { state in
             guard state.isPrimary else { return .notPrimary }
-            guard let lease = state.leases[id] else { return .notFound }
+            guard let lease = state.leases[id], !lease.isRetired else { return .notFound }
             let now = state.clock.time(at: now)
             if let expiry = lease.expiry, expiry <= now { return .expired }
             if lease.remainingTTL > 0 { return .needsCheckpointReset }

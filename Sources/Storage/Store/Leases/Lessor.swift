@@ -128,8 +128,19 @@ package final class Lessor: Sendable {
                 state.scheduleCheckpoint(id, at: now, interval: checkpointInterval)
                 state.correctCheckpoint(id, at: now)
             }
-            return LeaseRecord(id: id, ttl: lease.ttl, remainingTTL: remainingTTL)
+            return lease.record(id)
         }
+    }
+
+    /// Lets no present lease be renewed again, and returns their records by ascending id.
+    ///
+    /// Each has its whole TTL once more, because its holder may have renewed it just before the loss.
+    package func retireAll() -> [LeaseRecord] {
+        state.withLock { state in
+            state.leases.updateEach { ($1.isRetired, $1.remainingTTL) = (true, 0) }
+            return state.leases.map { $0.value.record($0.key) }
+        }
+        .sorted { $0.id < $1.id }
     }
 
     /// Replaces everything by the leases and attached keys of a database. A key whose lease does not exist
@@ -143,7 +154,8 @@ package final class Lessor: Sendable {
             state = LessorState(clock: state.clock)
             for record in records {
                 state.leases[record.id] = LeaseState(
-                    ttl: record.ttl, shortest: minimumTTL, remainingTTL: record.remainingTTL)
+                    ttl: record.ttl, shortest: minimumTTL, remainingTTL: record.remainingTTL,
+                    isRetired: record.isRetired)
             }
         }
     }

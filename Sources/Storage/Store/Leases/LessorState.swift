@@ -6,6 +6,8 @@ struct LeaseState {
     let shortest: Int64
     /// As the last checkpoint said, in seconds; 0: none since the last renewal.
     var remainingTTL: Int64 = 0
+    /// See `LeaseRecord.isRetired`.
+    var isRetired = false
     /// Nil: for ever (not primary).
     var expiry: Duration?
     /// When the entry of the expiry queue that holds for this lease falls due.
@@ -15,6 +17,10 @@ struct LeaseState {
     var holder: LeaseHolder?
     /// When `holder` was last heard of, in milliseconds.
     var heldAt: Int64 = 0
+
+    func record(_ id: Int64) -> LeaseRecord {
+        LeaseRecord(id: id, ttl: ttl, remainingTTL: remainingTTL, isRetired: isRetired)
+    }
 
     mutating func hold(by holder: LeaseHolder, at now: Duration) {
         let (seconds, attoseconds) = now.components
