@@ -15,11 +15,12 @@ extension ClusterExamination {
             case "force": "was forced to go on with one member"
             default: "has lost the end of its WAL"
             }
+        let exception = members(running: .etcd).isEmpty ? "" : ", unless a member of etcd leads"
         return [
             .warning(
                 nil,
                 "\(event) within the last day, so writes after revision \(whole(kept)) may be missing. "
-                    + "It has raised its revision, ended all watches, and renews no lease from before",
+                    + "It has raised its revision, ended all watches, and renews no lease from before\(exception)",
                 next: "\(etcdctl("snapshot save NEW.db"))  # once clients have found their data")
         ]
     }

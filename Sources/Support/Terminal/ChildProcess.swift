@@ -87,7 +87,8 @@ package struct ChildProcess: Sendable {
         var words = unsafe Self.copies(of: arguments)
         var settings = unsafe Self.copies(of: environment)
         defer {
-            for unsafecopy in unsafe words + settings { unsafe free(copy) }
+            // swift-format-ignore
+            for unsafe copy in unsafe words + settings { unsafe free(copy) }
             unsafe posix_spawn_file_actions_destroy(&actions)
             unsafe posix_spawnattr_destroy(&attributes)
         }

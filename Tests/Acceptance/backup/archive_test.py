@@ -71,7 +71,8 @@ def test_a_time_comes_back_with_its_leases_and_users_also_through_etcdctl(histor
     archive, moments = history
     with Server(OURS) as server:
         status, _, errors = run(
-            "etcdctl", "snapshot", "restore", archive, "--to-time", moments[3].time, "--data-dir", server.data / "d")
+            "etcdctl", "snapshot", "restore", archive, "--to-time", moments[3].time, "--data-dir", server.data / "d",
+            "--bump-revision=0")
         assert status == 0 and "revision 4," in errors, errors
         assert look(server.start())[2:] == (moments[3].hash, [7], ["alice"])
         assert server.etcdctl("get", "first", "--rev=2", "--print-value-only")[1] == "one\n"
@@ -137,7 +138,7 @@ def test_a_prefix_that_was_deleted_under_load_is_back_after_all_directories_were
                 member.kill()
                 shutil.rmtree(member.data / "d")
         client.close()
-        restore(cluster, archive, f"--to-revision={before}")
+        restore(cluster, archive, f"--to-revision={before}", "--bump-revision=0")
         start_together(cluster.members)
         for member in cluster.members:
             assert look(member)[:3:2] == (before, expected)

@@ -113,7 +113,7 @@ def test_three_members_restored_from_one_snapshot_serve_and_agree(tmp_path):
         status, _, errors = run(
             "etcdutl", "snapshot", "restore", snapshot, "--data-dir", member.data / "d", "--name", member.name,
             "--initial-cluster", cluster.initial, "--initial-cluster-token", cluster.token,
-            "--initial-advertise-peer-urls", member.peer_url)
+            "--initial-advertise-peer-urls", member.peer_url, "--bump-revision=0")
         assert status == 0, errors
     with cluster:
         cluster.leader()

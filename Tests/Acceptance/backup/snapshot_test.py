@@ -91,7 +91,8 @@ def test_a_real_etcd_comes_in_and_goes_out_again(real, tmp_path, source):
     folder, expected, users = real
     with Server(OURS, data=tmp_path / "in") as ours:
         status, _, errors = run(
-            "etcdutl", "snapshot", "restore", folder / source, "--data-dir", ours.data / "d", *restore_flags(ours))
+            "etcdutl", "snapshot", "restore", folder / source, "--data-dir", ours.data / "d", "--bump-revision=0",
+            *restore_flags(ours))
         assert status == 0, errors
         ours.start()
         assert state(ours) == expected
@@ -188,12 +189,11 @@ def test_the_revision_is_bumped_and_what_was_before_is_compacted(tmp_path):
         status, _, errors = run(
             "etcdutl", "snapshot", "restore", BOLT_SNAPSHOT, "--data-dir", server.data / "d",
             "--bump-revision", "1000", "--mark-compacted", *restore_flags(server))
-        assert status == 0, errors
-        server.start()
+        assert status == 0 and "revision 1013, compacted 1013" in errors, errors
         # This snapshot came with `auth enable`: a client would need a password that nobody wrote down.
-        assert "\netcd_debugging_mvcc_current_revision 1013\n" in server.get("/metrics")[1]
-    assert run("etcdutl", "snapshot", "restore", BOLT_SNAPSHOT, "--bump-revision", "5")[0] == 2
-    assert run("etcdutl", "snapshot", "restore", BOLT_SNAPSHOT, "--mark-compacted")[0] == 2
+        assert '\netcd_server_bump_kept_revision{cause="restore"} 13\n' in server.start().get("/metrics")[1]
+    for flags in (["--bump-revision=-1"], [f"--bump-revision={2**63 - 1}"], ["--bump-revision=0", "--mark-compacted"]):
+        assert run("etcdutl", "snapshot", "restore", BOLT_SNAPSHOT, *flags)[0] == 2
 
 
 @pytest.mark.slow

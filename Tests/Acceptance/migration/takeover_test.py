@@ -170,14 +170,15 @@ def test_what_etcdctl_restores_is_served(binary, tmp_path):
         for number in range(20):
             source.etcdctl("put", f"k{number % 7}", str(number))
         assert source.etcdctl("snapshot", "save", str(tmp_path / "s.db"))[0] == 0
-        before = hash_of(source)
+        before = json.loads(source.etcdctl("get", "k", "--prefix", "-w", "json")[1])
         peer = f"http://127.0.0.1:{target.peer_port}"
         status, _, errors = etcdctl(
             "snapshot", "restore", tmp_path / "s.db", "--data-dir", target.data / "d", "--name", "m1",
             "--initial-cluster", f"m1={peer}", "--initial-advertise-peer-urls", peer)
         assert status == 0, errors
         target.start()
-        assert hash_of(target) == before
+        after = json.loads(target.etcdctl("get", "k", "--prefix", "-w", "json")[1])
+        assert after["kvs"] == before["kvs"] and after["header"]["revision"] > before["header"]["revision"]
         members = target.etcdctl("member", "list")[1].splitlines()
         assert len(members) == 1 and peer in members[0]
         target.kill()

@@ -45,6 +45,7 @@ REASONS = {
     "etcd_server_member_to_replace": "all members have the same keys",
     "etcd_disk_scrub_.*": "the first reading comes later: see the tests of the scrubber",
     "etcd_server_is_healing|etcd_disk_broken_copies": "nothing is damaged: see the tests of healing",
+    "etcd_server_bump_.*": "see going_back_test.py",
     "etcd_disk_damaged_records|etcd_server_has_lost_writes": "see no_spare_test.py and lost_writes_test.py",
     "etcd_server_traces_lost_total": "nothing is traced",
     "promhttp_metric_handler_requests_in_flight": "counts the readings of others",

@@ -59,7 +59,7 @@ def test_whoever_meets_a_damaged_value_has_the_database_rebuilt():
         assert server.process.poll() is None
 
 
-def test_a_forced_new_cluster_is_not_forced_again_without_its_operator():
+def test_a_forced_member_repairs_itself_and_is_not_forced_again():
     with Server(OURS, *QUICK) as server:
         client = stored(server)
         server.stop()
@@ -67,9 +67,9 @@ def test_a_forced_new_cluster_is_not_forced_again_without_its_operator():
         flip_all(database(server.start()), VALUE)
         with pytest.raises(grpc.RpcError):
             client.kv("Range", EVERYTHING)
-        assert server.process.wait(timeout=30) == 1 and server.logged("Start the member again, which rebuilds")
-        server.flags.pop()
-        assert count_keys(server.start()) == 1 and server.logged("the database is being rebuilt")
+        assert server.logged("the database is being rebuilt") and server.logged("--force-new-cluster is ignored")
+        server.wait_until_healthy()
+        assert count_keys(server) == 1
 
 
 def test_the_scrubber_finds_damage_that_nobody_reads():

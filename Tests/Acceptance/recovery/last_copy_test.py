@@ -84,7 +84,8 @@ def test_directories_that_were_copied_file_by_file_under_load_serve_again(late):
             (each.data / "copy").rename(each.data / "d")
         start_all(cluster)
         assert_whole(cluster, ids)
-        assert cluster.leader().status().header.revision == 1 + KEYS * (2 if late == "snap/db" else 1)
+        kept = 1 + KEYS * (2 if late == "snap/db" else 1)
+        assert f'etcd_server_bump_kept_revision{{cause="damage"}} {kept}\n' in cluster.leader().get("/metrics")[1]
         eventually(lambda: any("goes on with the furthest" in each.log_text() for each in cluster.members))
 
 

@@ -91,7 +91,8 @@ def test_the_last_of_three_members_keeps_its_database_on_a_short_volume(is_force
             leave_free(last, 1.5)
             last.flags += [FORCE] * is_forced
             if place == OLD:
-                assert contents(last.start()) == expected
+                revision, found = contents(last.start())
+                assert found == expected[1] and (revision > expected[0] if is_forced else revision == expected[0])
             else:
                 before = files(last)
                 assert "snapshot export --salvage" in refusal(last)
@@ -193,7 +194,7 @@ def test_a_salvage_saves_all_that_is_sound_and_lists_the_rest(sole, tmp_path, te
     sole.flags.append(f"--data-dir={tmp_path}/new")
     restored, found = contents(sole.start())
     assert found == {key: value for key, value in expected.items() if value != text}
-    assert restored > revision + 1_000_000 if lost else restored == revision
+    assert restored > revision + 1_000_000
 
 
 def test_a_member_that_cannot_go_on_is_rescued_by_the_commands_in_its_refusal(sole):

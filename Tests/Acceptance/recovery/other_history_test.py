@@ -80,7 +80,7 @@ def test_the_snapshot_of_an_earlier_restore_is_not_sent_under_the_name_of_the_ne
         for name in ("foreign", "own"):
             assert run(
                 "etcdutl", "snapshot", "restore", tmp_path / name, "--data-dir", each.data / "d",
-                "--name", each.name, "--initial-cluster", cluster.initial,
+                "--name", each.name, "--initial-cluster", cluster.initial, "--bump-revision=0",
                 "--initial-advertise-peer-urls", each.peer_url)[0] == 0
             # The member writes the snapshot of a restore.
             each.start(wait=False)

@@ -108,7 +108,7 @@ def test_the_tools_show_the_same_of_both_formats_and_convert_nothing(tmp_path):
         assert run("etcdutl", "defrag", "--data-dir", directory)[0] == 0
         assert run("etcdutl", "migrate", "--data-dir", directory, "--target-version", "3.6")[0] == 0
         assert run("etcdutl", "snapshot", "restore", directory, "--data-dir", tmp_path / "restored")[0] == 0
-        assert (tmp_path / "restored/member/format").read_text() == "4 4\n"
+        assert (tmp_path / "restored/member/format").read_text() == "5 5\n"
         assert formats(server) == (1, 1) and shown(directory) == before
         assert_opens_whole(server, expected)
         # The log had some more keys.

@@ -30,9 +30,10 @@ def seen(server, *flags):
     attached = [ask("lease", "timetolive", each, "--keys").split("keys(")[1] for each in leases]
     keys = [sorted(re.findall(r"\bk\w+", each)) for each in attached]
     pairs = json.loads(ask("get", "", "--from-key", "-w", "json"))
-    old = json.loads(ask("get", "k", "--prefix", "--rev=30", "-w", "json"))
+    hashed = hash_of(server, *flags)
+    old = json.loads(ask("get", "k", "--prefix", f"--rev={max(30, hashed[1])}", "-w", "json"))
     return [
-        hash_of(server, *flags), pairs["kvs"], old["kvs"], leases, keys, ask("alarm", "list"),
+        hashed, pairs["kvs"], old["kvs"], leases, keys, ask("alarm", "list"),
         ask("user", "list"), ask("user", "get", "ann"), ask("role", "get", "reader"),
         int(json.loads(ask("endpoint", "status", "-w", "json"))[0]["Status"]["raftIndex"]) > 50,
     ]
