@@ -91,15 +91,20 @@ struct LastCopyChecker {
         referee.expect(lost.isEmpty, "the answered writes \(lost) were in a file, and are in none now")
     }
 
-    /// Checks that a member serves those writes that it had applied.
-    func check(_ running: Running, has writes: Set<Int>) {
-        let lacking = writes.sorted().filter { key in
+    /// The files may have more: what is left of a record that was cut shows some tags.
+    func writes(servedBy running: Running) -> Set<Int> {
+        keys.filter { key in
             guard let selection = try? running.reader.select(KeyRange(key: Key.bytes(key))) else {
-                return true
+                return false
             }
             defer { selection.release() }
-            return selection.matches.isEmpty || (try? selection.record(0)) == nil
+            return !selection.matches.isEmpty && (try? selection.record(0)) != nil
         }
+    }
+
+    /// Checks that a member serves those writes that it had applied.
+    func check(_ running: Running, has applied: Set<Int>) {
+        let lacking = applied.subtracting(writes(servedBy: running)).sorted()
         referee.expect(lacking.isEmpty, "the sound keys \(lacking) are not served")
     }
 }

@@ -93,6 +93,7 @@ final class DamageDrill {
 
     private func strike(_ member: Member, by harm: Harm, isForced: Bool) throws {
         if harm == .value, let running = member.running { member.flush(running) }
+        let applied = member.running.map(checker.writes) ?? []
         drill.kill(member)
         // The others are lost for good.
         if isForced { try drill.machines.filter { $0 !== member }.forEach(drill.wipe) }
@@ -102,14 +103,14 @@ final class DamageDrill {
         case .endOfWAL: cutWAL(of: member)
         }
         let before = try checker.writesInFiles(of: drill.machines)
-        member.isForced = isForced
+        if isForced { member.addForceFlag() }
         member.launch()
         drill.wait(seconds: 12) { member.isServing && !drill.leaders.isEmpty }
         member.isForced = false
         try checker.checkThatFiles(of: drill.machines, keep: before)
         guard harm == .value else { return }
         referee.expect(member.isServing, "member \(member.place) does not serve, for one damaged old value")
-        if let running = member.running { checker.check(running, has: before) }
+        if let running = member.running { checker.check(running, has: applied) }
     }
 
     /// Flips a bit wherever the database has these bytes, also on free pages.

@@ -150,7 +150,7 @@ final class Drill {
     func force(_ member: Member) {
         machines.forEach(kill)
         forgetSurvivorsUnlessOutvoted(member)
-        member.isForced = true
+        member.addForceFlag()
         member.launch()
         wait(seconds: 10) { member.isServing }
         member.isForced = false

@@ -69,7 +69,7 @@ extension Administrator {
         others.forEach(cluster.operating.retire)
         suspect([survivor])
         referee.allowLoss(after: index)
-        survivor.isForced = true
+        survivor.addForceFlag()
         start([survivor])
         recover(.byItself)
         then { survivor.isForced = false }

@@ -52,7 +52,7 @@ extension Administrator {
             for member in others { member.holdsLastCopy = member.heldIndex > laggard.heldIndex }
             suspect(members)
             referee.allowLoss(after: laggard.heldIndex)
-            laggard.isForced = true
+            laggard.addForceFlag()
         }
         start([laggard])
         recover(.byItself, [laggard])

@@ -146,4 +146,12 @@ extension Member {
         try running.assembly.start(on: SimulatedRunner(member: self, running: running))
         observe(running)
     }
+
+    /// Its last start may have been a forced one too. The operator then removes the mark, as the log advises.
+    func addForceFlag() {
+        isForced = true
+        guard directory.wasForced(on: disk) else { return }
+        try? disk.remove(directory.forceMark)
+        try? disk.syncDirectory(directory.member)
+    }
 }
