@@ -3,19 +3,28 @@ import Journal
 import MVCC
 import Raft
 import Store
-import Wire
 
 /// Makes a sound database of all that can still be read of a damaged member, and says what is lost.
 ///
-/// It takes the sound records of the database, looks for the damaged ones in the snapshots, and applies the
-/// WAL as far as that has no gap. After a loss the history has holes, so it is compacted. The
-/// files of the member are only read.
+/// 1. It takes the sound records of the database.
+/// 2. If some are missing, it makes a *spare* of the newest sound snapshot and the WAL. That is the result if
+///    it goes as far as the database. Otherwise it and the snapshots fill the holes (`SalvagedRecords`).
+/// 3. It applies the WAL as far as that has no gap.
+///
+/// After a loss the history has holes, so it is compacted. The files of the member are only read.
 struct Salvage {
     private let database: String
     /// Both are nil if only the file of a database was given.
     private let wal: String?
     private let snapshots: SnapshotDirectory?
-    private(set) var losses: [String] = []
+    private var report = SalvageReport()
+
+    /// An exact state of the member, and what its WAL has told.
+    private struct Spare {
+        let environment: Environment
+        let index: LogIndex
+        let log: LogSalvage?
+    }
 
     init(of path: String, wal: String?) {
         database = StateSource.databasePath(path)
@@ -23,106 +32,110 @@ struct Salvage {
         snapshots = isDirectory(path) ? SnapshotDirectory(path + "/member/snap") : nil
     }
 
+    var losses: [String] { report.lines }
+
+    /// It also makes a file beside `path`.
     mutating func run(into path: String) throws(TransferError) -> Environment {
-        let lost = try copyRecords(to: path)
+        var records = SalvagedRecords(
+            into: try backend { () throws(BackendError) in try BulkLoad(replacing: path) })
+        try records.read(database)
+        let spare = records.isWhole ? nil : try makeSpare(at: path + ".spare")
+        if let spare, records.isSurpassed(at: spare.index, isEndOfLog: spare.log?.isExhaustive == true) {
+            if let log = spare.log, let wal { report.noteEnd(of: log, in: wal) }
+            let keyspace = try onKeyspace { () throws(MVCCError) in
+                try Keyspace(environment: spare.environment)
+            }
+            return try compactedAfterLoss(spare.environment, at: keyspace.currentRevision)
+        }
+        guard records.lost != nil else { throw .nothingToSalvage(path: database) }
+        try records.fill(from: spare.map { StateSource($0.environment) }, and: snapshotPaths)
+        return try complete(records, at: path)
+    }
+
+    /// The newest first.
+    private var snapshotPaths: [String] {
+        snapshots.map { folder in ((try? folder.snapshots()) ?? []).map(folder.path) } ?? []
+    }
+
+    /// Nil if there is no sound snapshot, and the WAL does not begin with an empty store.
+    private func makeSpare(at path: String) throws(TransferError) -> Spare? {
+        let isLoaded = snapshotPaths.contains {
+            (try? DatabaseLoad.run(StateSource(path: $0), to: path) { _ in }) != nil
+        }
+        guard isLoaded || wal.flatMap({ try? LogOutline(of: $0) })?.completes(LogIndex(0)) == true else {
+            return nil
+        }
         let environment = try backend { () throws(BackendError) in try Environment(path: path) }
         let state = try storedState(environment)
         var machine = try CatchUpMachine(environment, state)
-        try machine.apply(entries(after: state, isPositioned: lost.missing[.meta] == nil))
-        if lost.mayLackLastCommit, wal == nil { losses.append("perhaps the writes of the last commit") }
-        try describe(lost, beside: machine.keyspace)
+        let log = try applyLog(to: &machine, after: state) { _ in }
+        return Spare(environment: environment, index: log?.kept.index ?? state.consistentIndex, log: log)
+    }
+
+    private mutating func complete(_ records: consuming SalvagedRecords, at path: String)
+        throws(TransferError)
+        -> Environment
+    {
+        let (flipped, lost) = (records.flipped, try records.finish())
+        let environment = try backend { () throws(BackendError) in try Environment(path: path) }
+        // No loss may open the store.
+        let auth = try storedState(environment).auth
+        if !lost.isWhole(.auth), auth.hasRoot || !lost.isWhole(.authUsers) {
+            try enableAuthentication(environment)
+        }
+        let state = try storedState(environment)
+        var machine = try CatchUpMachine(environment, state)
+        // Without a record, a write may have another outcome than it had, and shift all later revisions.
+        var (doubtful, wasEnabled) = (Set<KeyRange>(), false)
+        if !lost.isWhole(.meta) {
+            report.add("the writes that only the WAL has, because the database has lost its position")
+        } else if let wal {
+            let log = try applyLog(to: &machine, after: state) { entry in
+                if !lost.isEmpty { doubtful.formUnion(entry.reach?.written ?? []) }
+                wasEnabled = wasEnabled || entry.enablesAuthentication
+            }
+            if let log { report.noteEnd(of: log, in: wal) }
+        } else if lost.mayLackLastCommit {
+            report.add("perhaps the writes of the last commit")
+        }
+        if wasEnabled, !lost.isWhole(.authUsers) { try enableAuthentication(environment) }
+        try report.describe(
+            lost, flipped: flipped, doubtful: doubtful, storedState(environment), machine.keyspace)
+        return try compactedAfterLoss(environment, at: machine.keyspace.currentRevision)
+    }
+
+    private func applyLog(
+        to machine: inout CatchUpMachine, after state: StoredState, noting note: (Entry) -> Void
+    ) throws(TransferError) -> LogSalvage? {
+        guard let wal else { return nil }
+        let log = LogSalvage(
+            of: wal, after: EntryID(term: state.consistentTerm, index: state.consistentIndex))
+        let isWhole = try log.forEachPortion(in: wal) { entries throws(TransferError) in
+            entries.forEach(note)
+            try machine.apply(entries.map { LogCatchUp.settled($0, commit: log.commit) })
+        }
+        guard isWhole else { throw .logDoesNotReach(directory: wal, index: state.consistentIndex.rawValue) }
+        return log
+    }
+
+    private func enableAuthentication(_ environment: Environment) throws(TransferError) {
+        let change = StoredAuth.enabledChange(true)
+        try backend { () throws(BackendError) in
+            var transaction = try environment.write()
+            try transaction.put(change.bucket, change.key, change.value ?? [])
+            try transaction.commit()
+        }
+    }
+
+    private func compactedAfterLoss(_ environment: Environment, at revision: Int64) throws(TransferError)
+        -> Environment
+    {
         guard !losses.isEmpty else { return environment }
-        let revision = machine.keyspace.currentRevision
         try backend { () throws(BackendError) in
             var transaction = try environment.write()
             try transaction.scheduleCompaction(at: revision)
             try transaction.commit()
         }
         return environment
-    }
-
-    private func copyRecords(to path: String) throws(TransferError) -> PageScan.Losses {
-        var load: BulkLoad? = try backend { () throws(BackendError) in try BulkLoad(replacing: path) }
-        var failure: BackendError?
-        func add(_ bucket: Bucket, _ key: [UInt8], _ value: [UInt8]) {
-            do throws(BackendError) { try load?.add(bucket, key: key, value: value) } catch {
-                failure = failure ?? error
-            }
-        }
-        let scan = try backend { () throws(BackendError) in try PageScan(path: database) }
-        guard var lost = scan.salvage(add) else { throw .nothingToSalvage(path: database) }
-        fillFromSnapshots(&lost, add)
-        if let failure { throw .backend(failure) }
-        do throws(BackendError) { try load.take()?.finish() } catch { throw .backend(error) }
-        return lost
-    }
-
-    /// A record never changes, so any snapshot that has its revision has its value.
-    private func fillFromSnapshots(_ lost: inout PageScan.Losses, _ add: (Bucket, [UInt8], [UInt8]) -> Void) {
-        guard let snapshots else { return }
-        var wanted = Set(lost.records.map(\.key))
-        for id in (try? snapshots.snapshots()) ?? [] where !wanted.isEmpty {
-            guard var reader = try? SnapshotReader(path: snapshots.path(of: id)) else { continue }
-            while (try? reader.next()) == true {
-                guard reader.bucket == Bucket.key.name else { continue }
-                reader.withRecord { key, value in
-                    if let key = wanted.remove(copy(of: key)) { add(.key, key, copy(of: value)) }
-                }
-            }
-        }
-        let found = lost.records.count - wanted.count
-        lost.records.removeAll { !wanted.contains($0.key) }
-        lost.missing[.key] = lost.missing[.key].flatMap {
-            $0 == found && found > 0 ? nil : max($0 - found, 0)
-        }
-    }
-
-    private mutating func entries(after state: StoredState, isPositioned: Bool) -> [Entry] {
-        guard let wal else { return [] }
-        guard isPositioned else {
-            losses.append("the writes that only the WAL has, because the database has lost its position")
-            return []
-        }
-        let log = LogSalvage(
-            of: wal, after: EntryID(term: state.consistentTerm, index: state.consistentIndex))
-        if log.promises?.last != log.kept, log.synced != log.kept.index {
-            losses.append(
-                "any writes behind index \(log.kept.index.rawValue): the WAL in \(wal) is missing or damaged")
-        }
-        return log.entries.map { LogCatchUp.settled($0, commit: log.commit) }
-    }
-
-    private mutating func describe(_ lost: PageScan.Losses, beside keyspace: Keyspace) throws(TransferError) {
-        for damaged in lost.records.map(DamagedKey.init) {
-            let revision = damaged.revision.main
-            guard let key = damaged.key else {
-                losses.append("a change at revision \(revision), of a key that cannot be read")
-                continue
-            }
-            let kept = try onKeyspace { () throws(MVCCError) in
-                let selection = try keyspace.makeReader().select(KeyRange(key: key))
-                return selection.matches.isEmpty ? nil : selection.matches[0].modRevision
-            }
-            let rest = kept.map { "its value of revision \($0) is saved" } ?? "the key is not saved"
-            losses.append("revision \(revision) of \(goQuoted(key)); \(rest)")
-        }
-        for bucket in Bucket.allCases {
-            guard let missing = lost.missing[bucket] else { continue }
-            guard bucket == .key else {
-                losses.append("\(missing) of the records of bucket \(bucket.name)")
-                continue
-            }
-            let spans = lost.gaps.map { "\(Self.revision($0.floor)) to \(Self.revision($0.bound))" }
-            guard missing != lost.records.count || missing == 0 else { continue }
-            let place = spans.isEmpty ? "that are unknown" : spans.joined(separator: ", ")
-            losses.append(
-                "\(max(missing - lost.records.count, 0)) changes of unknown keys, at revisions "
-                    + "\(place). Keys may have an older value, or be back after their deletion")
-        }
-    }
-
-    private static func revision(_ stored: [UInt8]) -> Int64 {
-        // The span ends with the call.
-        unsafe EtcdRevisionKey(stored: stored.span.bytes)?.main ?? 1
     }
 }

@@ -80,7 +80,7 @@ extension TransferError: CustomStringConvertible {
                 + "--wal-dir, give it to `etcdutl snapshot export`. If the WAL is lost, name the database: "
                 + StateSource.databasePath(directory)
         case .nothingToSalvage(let path):
-            "\(path) has no readable list of the buckets of this server's database"
+            "\(path) is missing, or has no readable list of the buckets of this server's database"
         case .logDoesNotReach(let directory, let index):
             "the WAL in \(directory) does not continue the database, which is at index \(index)"
         case .aheadOfLog(let path, let index, let end):

@@ -241,7 +241,7 @@ import CPlatform
         if let expander {
             // A damaged value that cannot be expanded must not keep its neighbours from being deleted.
             let likely = try unsafe expander.hold(
-                tree.generation.damagedValue(index, of: block, accepts: true))
+                tree.generation.damagedValue(index, of: block, accepts: true).likely)
             unsafe record = StoredRecord(key: record.key, value: likely, checksum: record.checksum)
         }
         if unsafe !record.isSound(in: .key) { hasDamage = true }

@@ -24,6 +24,8 @@ import Pacing
     /// Set by a caller that has to get past a `DamagedRecord`, and gives its value to no client. It then gets
     /// the likely value, if the environment tolerates such records.
     package var acceptsDamage = false
+    /// The error of the last record that it has accepted.
+    package var acceptedDamage: BackendError?
     /// Set by a caller that needs only `ValueDepth.head`. `valueSize` then tells the size of the whole value.
     package var readsHeads = false
 
@@ -225,7 +227,9 @@ import Pacing
     }
 
     @inline(never) private mutating func damagedRecord(of block: Block) throws(BackendError) -> StoredRecord {
-        let likely = try unsafe tree.generation.damagedValue(index, of: block, accepts: acceptsDamage)
+        let (likely, error) = try unsafe tree.generation.damagedValue(
+            index, of: block, accepts: acceptsDamage)
+        acceptedDamage = error
         let expander = expander ?? ValueExpander()
         self.expander = expander
         return unsafe StoredRecord(

@@ -19,6 +19,8 @@ final class DamageWatch: Sendable {
     let path: String
     let handler = StoredCallback<@Sendable (BackendError) -> Void>()
     let known = Mutex(Known())
+    /// Whether `known` has ever had a record. Until then nobody has to take its lock to ask for one.
+    let hadRecords = Atomic(false)
     /// See `Environment.Options.toleratesDamagedRecords`.
     let isTolerant: Bool
 
@@ -30,6 +32,7 @@ final class DamageWatch: Sendable {
     }
 
     func report(_ record: DamagedRecord) -> BackendError {
+        hadRecords.store(true, ordering: .relaxed)
         known.withLock { known in
             guard known.records.count >= Self.recordsMax else { return known.records[record.key] = record }
             if known.records[record.key] == nil { known.other = known.other ?? record.offset }
@@ -50,18 +53,20 @@ extension Generation {
         watch.report(offset: offset(of: UInt(bitPattern: address)) ?? 0)
     }
 
-    /// Reports a record of a block that cannot be read. Returns its likely value if the caller `accepts` that
-    /// and nothing else of the block is in doubt.
+    /// Reports a record of a block that cannot be read. Returns its likely value, with the error, if the
+    /// caller `accepts` that and a single bit is all that is in doubt.
     @inline(never) func damagedValue(_ index: Int, of block: Block, accepts: Bool) throws(BackendError)
-        -> [UInt8]
+        -> (likely: [UInt8], error: BackendError)
     {
         guard unsafe block.hasSoundHead else { throw unsafe damage(at: block.bytes.baseAddress) }
         let (key, start) = unsafe (Array(block.key(index)), UInt(bitPattern: block[index].value.baseAddress))
-        let likely =
-            watch.known.withLock { $0.records[key]?.likelyValue } ?? (unsafe block.likelyValue(index))
-        let error = watch.report(DamagedRecord(key: key, likelyValue: likely, offset: offset(of: start) ?? 0))
+        let known = watch.known.withLock { $0.records[key] }
+        let record = unsafe known ?? block.damagedRecord(index, at: offset(of: start) ?? 0)
+        // It may have been a change of any key.
+        guard record.isOneBit else { throw watch.report(offset: record.offset) }
+        let error = watch.report(record)
         guard accepts, watch.isTolerant else { throw error }
-        return likely
+        return (record.likelyValue, error)
     }
 
     func offset(of address: UInt) -> Int? { map.contains(address) ? Int(address - map.lowerBound) : nil }
@@ -125,7 +130,10 @@ extension Environment {
     /// Whether all known damage lies in the `damagedRecords`.
     package var isDamageConfined: Bool { watch.known.withLock { $0.other == nil } }
 
-    /// In the order of their keys.
+    /// False is cheap, and certain.
+    package var mayHaveDamagedRecords: Bool { watch.hadRecords.load(ordering: .relaxed) }
+
+    /// Those with one flipped bit, in the order of their keys.
     package var damagedRecords: [DamagedRecord] {
         watch.known.withLock { Array($0.records.values) }.sorted { $0.key.lexicographicallyPrecedes($1.key) }
     }

@@ -5,13 +5,23 @@ package struct DamagedRecord: Sendable {
     package let key: [UInt8]
     /// The best guess at the value. It may serve to tell which key is concerned, and no client may get it.
     package let likelyValue: [UInt8]
+    /// Whether one flipped bit explains the checksum. If not, nothing in `likelyValue` may be believed.
+    package let isOneBit: Bool
     package let offset: Int
 }
 
 extension Block {
+    func damagedRecord(_ index: Int, at offset: Int) -> DamagedRecord {
+        let (record, likely) = unsafe (self[index], likelyValue(index))
+        let checksum = unsafe likely.withUnsafeBytes { unsafe StoredRecord.checksum(.key, record.key, $0) }
+        return unsafe DamagedRecord(
+            key: Array(record.key), likelyValue: likely, isOneBit: checksum == record.checksum, offset: offset
+        )
+    }
+
     /// The plain value of a damaged record, with a single flipped bit turned back.
     ///
-    /// A checksum that has located a bit no longer proves the result. So this is never taken for sound.
+    /// Other damage of n bits looks like one flipped bit in n of 2^32 cases. So this is never taken for sound.
     func likelyValue(_ index: Int) -> [UInt8] {
         let record = unsafe self[index]
         guard unsafe hasCompressedValue(index) else {

@@ -4,18 +4,6 @@
 /// a gap, it takes the records of that gap from any page that is not free. Each record proves itself by its
 /// checksum, and the `Ledger` tells how many are missing.
 extension PageScan {
-    /// What a salvage could not save.
-    package struct Losses {
-        /// The number of records that each bucket lacks. Complete buckets are left out.
-        package var missing: [Bucket: Int] = [:]
-        /// Those of bucket `key` whose place is known.
-        package var records: [DamagedRecord] = []
-        /// The keys between which the others lay: above the first, and up to the second.
-        package var gaps: [(floor: [UInt8], bound: [UInt8])] = []
-        /// True if the records are not known to be those of the last commit.
-        package var mayLackLastCommit = false
-    }
-
     private struct Commit {
         let page: Int
         let ledger: Ledger
@@ -30,20 +18,23 @@ extension PageScan {
     private var metaPages: [[UInt8]] { [page(0), page(1)].filter { !$0.isEmpty } }
 
     /// Calls `body` with each sound record. Returns nil if the file has no readable list of its buckets.
-    package func salvage(_ body: (Bucket, _ key: [UInt8], _ value: [UInt8]) -> Void) -> Losses? {
+    package func salvage(_ body: (Bucket, _ key: [UInt8], _ value: [UInt8]) -> Void) -> LostRecords? {
         // LMDB keeps the pages of the commit before the last, which serves if the last has lost its position.
         let recent = commits.sorted { $0.ledger.commits > $1.ledger.commits }.prefix(2)
         let positioned = recent.first { commit in
             read(.meta, of: commit) { _, _, _ in } == commit.ledger[.meta]
         }
         guard let commit = positioned ?? recent.first else { return nil }
-        var losses = Losses()
-        for bucket in Bucket.allCases {
-            let found = bucket == .key ? readKeys(of: commit, &losses, body) : read(bucket, of: commit, body)
-            let expected = commit.ledger[bucket]
-            if found != expected { losses.missing[bucket] = max(Int(expected.count) - Int(found.count), 0) }
+        var losses = LostRecords(of: commit.ledger)
+        for bucket in Bucket.allCases where bucket != .key {
+            var keys = Set<[UInt8]>()
+            losses.found[bucket] = read(bucket, of: commit) { bucket, key, value in
+                keys.insert(key)
+                body(bucket, key, value)
+            }
+            if !losses.isWhole(bucket) { losses.taken[bucket] = keys }
         }
-        if losses.missing.isEmpty { losses = Losses() }
+        readKeys(of: commit, &losses, body)
         let newest = metaPages.max { $0.number(Self.commitOffset, 8) < $1.number(Self.commitOffset, 8) }
         losses.mayLackLastCommit =
             metaPages.count < 2 || newest?.number(Self.mainRootOffset, 8) != commit.page
@@ -100,36 +91,30 @@ extension PageScan {
     }
 
     private func readKeys(
-        of commit: Commit, _ losses: inout Losses, _ body: (Bucket, [UInt8], [UInt8]) -> Void
-    ) -> Ledger.Totals {
-        var (totals, reached) = (Ledger.Totals(), [UInt8]())
-        func add(_ key: [UInt8], _ value: [UInt8]) {
-            unsafe key.withUnsafeBytes { key in
-                unsafe value.withUnsafeBytes { unsafe totals.add(StoredRecord.checksum(.key, key, $0)) }
-            }
-            body(.key, key, value)
-        }
+        of commit: Commit, _ losses: inout LostRecords, _ body: (Bucket, [UInt8], [UInt8]) -> Void
+    ) {
+        var reached = [UInt8]()
         walk(from: commit.roots[.key]) { place, bound, bytes in
             let offset = Int(place.page) * pageSize
             guard let block = Self.contents(of: bytes, bound: bound, at: offset),
                 !block.floor.lexicographicallyPrecedes(reached)
             else { return }
             if block.floor != reached { losses.gaps.append((reached, block.floor)) }
-            for (key, value) in block.sound { add(key, value) }
-            losses.records += block.damaged
+            for (key, value) in block.sound {
+                losses.found[.key].add(LostRecords.checksum(.key, key, value))
+                body(.key, key, value)
+            }
+            for record in block.damaged { losses.damaged[record.key] = record }
             reached = bound
         }
         if reached != commit.ledger.bound { losses.gaps.append((reached, commit.ledger.bound)) }
-        if losses.gaps.isEmpty { return totals }
-        let (gaps, free) = (losses.gaps, freePages(of: commit))
-        var added = Set<[UInt8]>()
+        if losses.gaps.isEmpty { return }
+        let free = freePages(of: commit)
         forEach(report: { _ in }) { place, key, value in
-            let isInGap = gaps.contains {
-                $0.floor.lexicographicallyPrecedes(key) && !$0.bound.lexicographicallyPrecedes(key)
-            }
-            if isInGap, !free.contains(Int(place.page)), added.insert(key).inserted { add(key, value) }
+            guard losses.mayLack(.key, key), !free.contains(Int(place.page)) else { return }
+            losses.take(.key, key, value)
+            body(.key, key, value)
         }
-        return totals
     }
 
     /// Nil unless the head of the block is sound.
@@ -146,8 +131,7 @@ extension PageScan {
             if let record = unsafe expander.soundRecord(index, of: block) {
                 sound.append((key, unsafe Array(record.value)))
             } else {
-                damaged.append(
-                    DamagedRecord(key: key, likelyValue: unsafe block.likelyValue(index), offset: offset))
+                damaged.append(unsafe block.damagedRecord(index, at: offset))
             }
         }
         return (unsafe Array(block.floor), sound, damaged)

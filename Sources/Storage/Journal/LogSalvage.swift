@@ -1,3 +1,4 @@
+import Pacing
 import Raft
 import Wire
 
@@ -9,8 +10,8 @@ import Wire
 package struct LogSalvage {
     /// Nil if the beginning of every segment is damaged.
     package private(set) var metadata: LogMetadata?
-    /// The entries that follow `base` without a gap. The log once ended with them, or went on from them.
-    package private(set) var entries: [Entry] = []
+    /// The changes of the members among the entries up to `kept`.
+    package private(set) var changes: [Entry] = []
     /// The last hard state that could be read.
     package private(set) var state = HardState()
     /// The last entry or received snapshot that could be read.
@@ -26,22 +27,44 @@ package struct LogSalvage {
     private let notedIndex: LogIndex?
     private var linkedCommit = LogIndex(0)
     private var certainty = Certainty()
+    /// The entries that follow `base` without a gap. The log once ended with them, or went on from them.
+    private var runs: [Run] = []
+    /// The records of entries that were read so far.
+    private var entryCount = 0
+
+    /// Entries of one term whose records follow each other.
+    private struct Run {
+        let first: EntryID
+        /// The `entryCount` before the first.
+        let number: Int
+        var count = 1
+
+        var last: EntryID { EntryID(term: first.term, index: first.index + UInt64(count - 1)) }
+    }
+
+    private typealias Visit = (_ number: Int, EntryID, Entry.Kind, borrowing RawSpan) -> Void
 
     /// What the records since the last hole have shown.
     private struct Certainty {
         var hasState = false
         var hasLast = false
-        /// The log ends with `entries` at this point.
+        /// The log ends with `kept` at this point.
         var isLinked = false
         var hasEnd = false
         /// The hole has bytes that are no zeros.
         var isGarbled = false
     }
 
-    /// `base` is the position of a state that is whole. All entries behind it are read into memory.
+    /// `base` is the position of a state that is whole.
     package init(
         of directory: String, after base: EntryID = .zero, noting index: LogIndex? = nil,
         disk: any Disk = SystemDisk()
+    ) {
+        self.init(of: directory, after: base, noting: index, disk: disk) { _, _, _, _ in }
+    }
+
+    private init(
+        of directory: String, after base: EntryID, noting index: LogIndex?, disk: any Disk, _ visit: Visit
     ) {
         self.base = base
         notedIndex = index
@@ -57,7 +80,7 @@ package struct LogSalvage {
                 defer { disk.close(file) }
                 var reader = try SegmentReader(
                     disk: disk, file: file, isLast: name == names.last, checksum: checksum)
-                try read(&reader, name, mark)
+                try read(&reader, name, mark, visit)
                 checksum = reader.checksum
             } catch {
                 noteHole(isGarbled: true)
@@ -78,24 +101,47 @@ package struct LogSalvage {
         return Promises(term: term, vote: term == state.term ? state.vote : nil, last: last)
     }
 
-    /// The last of `entries`, or else `base`.
-    package var kept: EntryID { entries.last?.id ?? base }
+    /// The last entry that follows `base` without a gap, or else `base`.
+    package var kept: EntryID { runs.last?.last ?? base }
 
-    /// How far `entries` are known to be committed.
+    /// Reads the entries behind `base` up to `kept` again, from the same files in `directory`, and holds only
+    /// a portion at a time. Returns false if the files no longer give them all.
+    package func forEachPortion<Failure>(
+        in directory: String, disk: any Disk = SystemDisk(), _ body: ([Entry]) throws(Failure) -> Void
+    ) throws(Failure) -> Bool {
+        if runs.isEmpty { return true }
+        var (rest, next, portion, size) = (runs[...], base.index + 1, [Entry](), 0)
+        var failure: Failure?
+        _ = LogSalvage(of: directory, after: base, noting: nil, disk: disk) { number, id, kind, data in
+            guard failure == nil, let run = rest.first, id == EntryID(term: run.first.term, index: next),
+                number == run.number + Int(next - run.first.index)
+            else { return }
+            portion.append(Entry(id: id, kind: kind, data: data.copied()))
+            (next, size) = (next + 1, size + data.byteCount + MemoryLayout<Entry>.stride)
+            if id == run.last { rest.removeFirst() }
+            guard size >= MemoryBudget.own[.filePart] || rest.isEmpty else { return }
+            do throws(Failure) { try body(portion) } catch { failure = error }
+            (portion, size) = ([], 0)
+        }
+        if let failure { throw failure }
+        return rest.isEmpty
+    }
+
+    /// How far those entries are known to be committed.
     package var commit: LogIndex { max(base.index, min(linkedCommit, kept.index)) }
 
     /// Whether the files have no trace of an entry behind `kept`. False if there are no files.
     package var isExhaustive: Bool { last.index <= kept.index && !certainty.isGarbled }
 
     private mutating func read(
-        _ reader: inout SegmentReader, _ name: SegmentName, _ mark: SyncMark?
+        _ reader: inout SegmentReader, _ name: SegmentName, _ mark: SyncMark?, _ visit: Visit
     ) throws(JournalError) {
         var previous: RecordKind?
         while true {
             do throws(JournalError) {
                 while let record = try reader.next() {
                     let isInPlace = previous != .checksum || record.kind == .metadata
-                    if !isInPlace || !reader.withData(of: record, { add(record.kind, $0) }) {
+                    if !isInPlace || !reader.withData(of: record, { add(record.kind, $0, visit) }) {
                         noteHole(isGarbled: true)
                     }
                     previous = record.kind
@@ -123,7 +169,7 @@ package struct LogSalvage {
     private mutating func noteHole(isGarbled: Bool) { certainty = Certainty(isGarbled: isGarbled) }
 
     /// Returns false for a record that no log has there. No checksum covers its kind or its place.
-    private mutating func add(_ kind: RecordKind, _ data: borrowing RawSpan) -> Bool {
+    private mutating func add(_ kind: RecordKind, _ data: borrowing RawSpan, _ visit: Visit) -> Bool {
         guard let content = try? LogContent(kind, decoding: data) else { return false }
         switch content {
         case .checksum: break
@@ -141,25 +187,45 @@ package struct LogSalvage {
             (last, certainty.hasLast, certainty.isGarbled) = (id, true, false)
             if id.index == notedIndex { noted = EntryPrint(id, data: data.extracting(range)) }
             link(id, kind, data.extracting(range))
+            visit(entryCount, id, kind, data.extracting(range))
+            entryCount += 1
         case .snapshot(let snapshot):
             // One that the leader has sent replaces all entries. One of this member says nothing of the end.
             let id = snapshot.id
-            if id == base, entries.isEmpty { certainty.isLinked = true }
-            if id.index > base.index, !entries.contains(where: { $0.id == id }) { certainty.isLinked = false }
+            // The log of a restore begins like any other, but its keys are only in this snapshot.
+            if base == .zero, id == kept, changes.count == id.index.rawValue { (runs, changes) = ([], []) }
+            if id == base, runs.isEmpty { certainty.isLinked = true }
+            if id.index > base.index, id.index > kept.index || term(at: id.index) != id.term {
+                certainty.isLinked = false
+            }
             if id > last || id.index > last.index { last = id }
         }
         return true
     }
 
     private mutating func link(_ id: EntryID, _ kind: Entry.Kind, _ data: borrowing RawSpan) {
-        guard id.index > base.index else { return (entries, certainty.isLinked) = ([], id == base) }
+        guard id.index > base.index else { return (runs, changes, certainty.isLinked) = ([], [], id == base) }
         guard id.index <= kept.index + 1 else { return certainty.isLinked = false }
-        let place = Int(id.index - base.index) - 1
-        let before = place == 0 ? base : entries[place - 1].id
+        let before = LogIndex(id.index.rawValue - 1)
         // Neighbours of one term are of one leader, whatever a hole between their records has held.
-        guard certainty.isLinked || before.term == id.term || before == .zero else { return }
-        entries.removeLast(entries.count - place)
-        entries.append(Entry(id: id, kind: kind, data: data.copied()))
+        guard certainty.isLinked || term(at: before) == id.term || before == LogIndex(0) else { return }
+        if id.index <= kept.index { dropEntries(from: id.index) }
+        if let run = runs.last, run.first.term == id.term, run.number + run.count == entryCount {
+            runs[runs.count - 1].count += 1
+        } else {
+            runs.append(Run(first: id, number: entryCount))
+        }
+        if kind != .normal { changes.append(Entry(id: id, kind: kind, data: data.copied())) }
         certainty.isLinked = true
+    }
+
+    private func term(at index: LogIndex) -> Term {
+        (runs.last { $0.first.index <= index }?.first ?? base).term
+    }
+
+    private mutating func dropEntries(from index: LogIndex) {
+        runs.removeAll { $0.first.index >= index }
+        changes.removeAll { $0.index >= index }
+        if let run = runs.last { runs[runs.count - 1].count = Int(index - run.first.index) }
     }
 }

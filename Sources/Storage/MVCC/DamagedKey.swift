@@ -3,7 +3,7 @@ import Backend
 /// What can still be told of a `DamagedRecord`.
 package struct DamagedKey: Sendable {
     package let revision: Revision
-    /// Nil if the damage has hit the fields from which the index of keys is made.
+    /// It is a guess unless the record `isOneBit`, and nil if there is not even one.
     package let key: [UInt8]?
 
     package init(_ record: DamagedRecord) {
@@ -30,6 +30,19 @@ extension Keyspace {
             unsafe damaged.key?.withUnsafeBytes { unsafe index.match($0, at: currentRevision) }
         }
         return match?.revision == damaged.revision
+    }
+
+    /// False is cheap, and certain.
+    package var mayHaveDamagedKeys: Bool { environment.mayHaveDamagedRecords }
+
+    /// Whether the present value of a key in one of the ranges is known to be damaged.
+    package func hasDamagedValue(in ranges: [KeyRange]) -> Bool {
+        !ranges.isEmpty
+            && damagedKeys.contains { damaged in
+                guard let key = damaged.key, isPresent(damaged) else { return false }
+                // Bytes have no padding.
+                return ranges.contains { unsafe $0.contains(key.span.bytes) }
+            }
     }
 
     /// The likely KeyValue of a match whose record is known to be damaged.

@@ -66,9 +66,11 @@ extension Keyspace {
 
     /// With a `floor` at or below `from`, that keeps the records, whatever is compacted; false and nothing
     /// more when the state was replaced since the floor joined it.
+    ///
+    /// A damaged record is an error, unless `isUnseen` says that `body` shows that key to nobody.
     @discardableResult
     func changes(
-        from: Revision, through: Int64, floor: WatchFloor?,
+        from: Revision, through: Int64, floor: WatchFloor?, isUnseen: ([UInt8]) -> Bool = { _ in false },
         _ body: (Revision, Bool, borrowing RawSpan) -> Bool
     ) throws(MVCCError) -> Bool {
         var last: Int64 = 0
@@ -84,7 +86,7 @@ extension Keyspace {
         }
         guard let view = consume view else { return false }
         guard from.main <= last else { return true }
-        try log(view, from: from, through: last) { revision, isTombstone, record in
+        try log(view, from: from, through: last, isUnseen: isUnseen) { revision, isTombstone, record in
             // A record without a key (`LoadedKeys.blanks`) is no change.
             record.byteCount == 0 || body(revision, isTombstone, record)
         }
@@ -94,14 +96,14 @@ extension Keyspace {
     /// Calls `body` with the records of a view in the order of revisions: those of LMDB below the tail,
     /// then the tail.
     func log(
-        _ view: consuming View, from: Revision, through: Int64,
+        _ view: consuming View, from: Revision, through: Int64, isUnseen: ([UInt8]) -> Bool = { _ in false },
         _ body: (Revision, Bool, borrowing RawSpan) -> Bool
     ) throws(MVCCError) {
         let start = max(from, Revision(main: 0))
         var isGoing = true
         if let transaction = view.takeTransaction() {
             let bound = min(view.tail.first ?? Revision(main: .max), Revision(main: through, sub: .max))
-            isGoing = try stored(transaction, from: start, through: bound, body)
+            isGoing = try stored(transaction, from: start, through: bound, isUnseen: isUnseen, body)
         }
         guard isGoing else { return }
         unsafe view.tail.forEach(from: start) { entry, record in
@@ -115,12 +117,13 @@ extension Keyspace {
     /// Answers whether `body` wants more.
     private func stored(
         _ transaction: borrowing ReadTransaction, from: Revision, through bound: Revision,
-        _ body: (Revision, Bool, borrowing RawSpan) -> Bool
+        isUnseen: ([UInt8]) -> Bool, _ body: (Revision, Bool, borrowing RawSpan) -> Bool
     ) throws(MVCCError) -> Bool {
         var damage: MVCCError? = nil
         var last = from
         do throws(BackendError) {
             var cursor = try Cursor(transaction, .key)
+            cursor.acceptsDamage = true
             var found = unsafe try RevisionKey(from).withBytes { (key) throws(BackendError) in
                 try unsafe cursor.seek(key)
             }
@@ -133,6 +136,10 @@ extension Keyspace {
                 if key.revision >= bound { return true }
                 // The span ends with the call; the transaction lives longer.
                 let bytes = unsafe RawSpan(_unsafeBytes: record.value)
+                if let error = cursor.acceptedDamage {
+                    guard let change = RecordChange(bytes), isUnseen(change.key) else { throw error }
+                    cursor.acceptedDamage = nil
+                }
                 guard body(key.revision, key.isTombstone, bytes) else { return false }
                 unsafe found = try unsafe cursor.next()
             }

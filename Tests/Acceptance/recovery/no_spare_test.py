@@ -148,7 +148,8 @@ def test_only_calls_that_need_a_damaged_value_fail(sole, text):
                   success=[{"request_put": {"key": b"written"}}])
     with pytest.raises(grpc.RpcError, match="is damaged"):
         client.kv("Txn", compare)
-    assert next(events(client, b"victim", 2)).compact_revision > revision
+    assert [each.kv.value for each in next(events(client, b"victim", 2)).events] == [OLD, b"new"]
+    assert next(events(client, b"present", 2)).compact_revision > revision
     assert '"present" at revision' in finding(sole, "(its present value)")["text"]
 
     client.kv("Put", PUT(key=b"present", value=b"again"))
@@ -180,8 +181,7 @@ def test_a_compaction_gets_past_a_damaged_value_that_is_compressed(sole):
     assert count_keys(sole) == COUNT + 1
 
 
-@pytest.mark.parametrize(("text", "lost"), [
-    (OLD, '"victim"; its value of revision'), (PRESENT, '"present"; the key is not saved'), (BUCKET, None)])
+@pytest.mark.parametrize(("text", "lost"), [(OLD, '"victim". It is saved'), (PRESENT, '"present". It is'), (BUCKET, None)])
 def test_a_salvage_saves_all_that_is_sound_and_lists_the_rest(sole, tmp_path, text, lost):
     flip_all(database(sole), text)
     before, (revision, expected) = files(sole), sole.expected
@@ -193,7 +193,7 @@ def test_a_salvage_saves_all_that_is_sound_and_lists_the_rest(sole, tmp_path, te
     assert run("etcdutl", "snapshot", "restore", tmp_path / "saved.db", "--data-dir", tmp_path / "new")[0] == 0
     sole.flags.append(f"--data-dir={tmp_path}/new")
     restored, found = contents(sole.start())
-    assert found == {key: value for key, value in expected.items() if value != text}
+    assert found == expected
     assert restored > revision + 1_000_000
 
 

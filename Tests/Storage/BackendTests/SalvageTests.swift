@@ -41,7 +41,8 @@ import Testing
                 })
             if losses.mayLackLastCommit { found[bytes("meta/consistent_index")] = [1] }
             #expect(found.allSatisfy { contents[$0.key] == $0.value }, "round \(round)")
-            #expect(contents.count - found.count == losses.missing.values.reduce(0, +), "round \(round)")
+            let lost = Bucket.allCases.map(losses.count(in:)).reduce(0, +)
+            #expect(contents.count - found.count == lost, "round \(round)")
             // A page holds the head of one block, and a compressed one has most of these records.
             #expect(isCompressing || contents.count - found.count <= 30, "round \(round)")
         }

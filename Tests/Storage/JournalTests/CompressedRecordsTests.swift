@@ -99,7 +99,8 @@ import Testing
         var bytes = try contents(segment, on: sound)
         bytes[offsets[0] + 100] ^= 1
         try write(bytes, to: segment, on: damaged)
-        #expect(LogSalvage(of: "/wal", after: entries(7...7)[0].id, disk: damaged).entries == entries(8...15))
+        let salvage = LogSalvage(of: "/wal", after: entries(7...7)[0].id, disk: damaged)
+        #expect(salvage.entries(on: damaged) == entries(8...15))
 
         bytes[offsets[0] + 100] ^= 1
         let start = (offsets[14] / 512 + 2) * 512

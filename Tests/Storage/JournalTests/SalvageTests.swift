@@ -35,10 +35,10 @@ import Testing
                 let disk = sound.afterExit()
                 try write(damaged, to: path, on: disk)
                 let salvage = LogSalvage(of: "/wal", after: entries[54].id, disk: disk)
-                #expect(entries[55...].starts(with: salvage.entries))
+                #expect(entries[55...].starts(with: salvage.entries(on: disk)))
                 #expect(salvage.promises == nil || salvage.promises?.last == entries.last?.id)
                 guard name.sequence < 2 else { continue }
-                #expect(salvage.entries.count == 5 && salvage.promises != nil && salvage.isExhaustive)
+                #expect(salvage.kept == entries.last?.id && salvage.promises != nil && salvage.isExhaustive)
                 harmless += 1
             }
         }
@@ -54,5 +54,14 @@ import Testing
         let options = LogOptions(segmentSize: 5000, preparation: .onTheSpot)
         _ = try DurableLog.recover(in: "/wal", from: .zero, options: options, disk: disk)
         #expect(try contents(path + ".broken", on: disk) == bytes)
+    }
+}
+
+extension LogSalvage {
+    func entries(on disk: SimulatedDisk) -> [Entry] {
+        var found: [Entry] = []
+        let isWhole = forEachPortion(in: "/wal", disk: disk) { found += $0 }
+        #expect(isWhole && found.last?.id ?? kept == kept)
+        return found
     }
 }

@@ -36,8 +36,8 @@ struct DatabaseOpener {
     let lock: ProcessLock
     let progress: () -> LoadProgress.Report
 
-    /// Reads everything that can show damage before it is used. Damaged values are no failure as long as
-    /// their keys can be told; `Environment.damage` has them.
+    /// Reads everything that can show damage before it is used. A value with one flipped bit is no
+    /// failure, because its key is certain; `Environment.damage` has it.
     ///
     /// `known` is called when the pages of the file are found sound, before the keys are read; from then on
     /// it is in the page cache, if it fits.
@@ -77,8 +77,7 @@ struct DatabaseOpener {
     /// The damage with which the database can still be used.
     static func damage(of environment: Environment) throws(Failure) -> String? {
         guard let damage = environment.damage else { return nil }
-        let areKeysKnown = environment.damagedRecords.allSatisfy { DamagedKey($0).key != nil }
-        guard environment.isDamageConfined, areKeysKnown else { throw Failure(damage) }
+        guard environment.isDamageConfined else { throw Failure(damage) }
         return "\(damage)"
     }
 

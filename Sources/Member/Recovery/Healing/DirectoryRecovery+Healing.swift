@@ -36,7 +36,7 @@ extension DirectoryRecovery {
             let remedy = plan.isUnaided ? "goes on with what is left" : "heals from the others"
             logger.error("the member has lost data, and \(remedy)", metadata: ["error": "\(loss.text)"])
         }
-        guard case .replace(let identity, let base, let state, let entries) = plan.log, let mark = plan.mark
+        guard case .replace(let identity, let base, let state, let salvage) = plan.log, let mark = plan.mark
         else { return try keepLog(plan.mark, in: survey) }
         if survey.hasLog, survey.healing?.isLogKeptAside != true {
             // The log of a healing that has not ended, or has lost writes, may have their only copy.
@@ -54,14 +54,7 @@ extension DirectoryRecovery {
         if survey.hasLog || survey.healing?.isLogKeptAside == true {
             try journal(DurableLog.remove(in: directory.wal, disk: disk))
         }
-        do throws(JournalError) {
-            var log = try DurableLog.create(
-                in: directory.wal, metadata: identity, options: logOptions, disk: disk)
-            try log.save([], hardState: HardState(term: state.term, vote: state.vote), mustSync: true)
-            if let base { try log.saveSnapshot(base) }
-            try log.save(entries, hardState: state, mustSync: true)
-            try log.close()
-        } catch { throw BootError(error) }
+        try writeLog(of: identity, from: base, state, salvage)
         try stopMark.remove()
         try healingMark.write(mark)
         if begun.discardsState, !survey.hasLog { return }
@@ -70,10 +63,29 @@ extension DirectoryRecovery {
             "replaced the log\(rest)",
             metadata: [
                 "local-member-id": "\(identity.memberID.hex)",
-                "kept-index": .stringConvertible((entries.last?.id ?? base?.id)?.index.rawValue ?? 0),
+                "kept-index": .stringConvertible(salvage?.kept.index.rawValue ?? 0),
                 "vote-is-known": .stringConvertible(mark.promises != nil),
                 "old-log": "\(DurableLog.brokenPath(of: directory.wal, disk: disk))",
             ])
+    }
+
+    private func writeLog(
+        of identity: LogMetadata, from base: SnapshotMetadata?, _ state: HardState, _ salvage: LogSalvage?
+    ) throws(BootError) {
+        let old = DurableLog.brokenPath(of: directory.wal, disk: disk)
+        var log = try journal(
+            DurableLog.create(in: directory.wal, metadata: identity, options: logOptions, disk: disk))
+        try journal(log.save([], hardState: HardState(term: state.term, vote: state.vote), mustSync: true))
+        if let base { try journal(log.saveSnapshot(base)) }
+        let isWhole = try salvage?.forEachPortion(in: old, disk: disk) { entries throws(BootError) in
+            try journal(log.save(entries, hardState: nil, mustSync: true))
+        }
+        guard isWhole != false else {
+            throw .database(
+                "the WAL in \(old) has changed while it was read. Check the disk, and start again")
+        }
+        try journal(log.save([], hardState: state, mustSync: true))
+        do throws(JournalError) { try log.close() } catch { throw BootError(error) }
     }
 
     private func keepLog(_ mark: PromiseFile.Content?, in survey: DirectorySurvey) throws(BootError) {

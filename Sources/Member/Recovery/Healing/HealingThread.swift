@@ -21,6 +21,8 @@ package final class HealingThread: Sendable {
         case log(reason: String, Promises?)
         /// What a healing member has kept is not the state of its cluster.
         case state(reason: String)
+        /// The member cannot go on with its database, even if no majority of the others runs.
+        case database(reason: String)
 
         /// Makes the next start heal it. The member must not promise anything more until then.
         package func mark(in directory: DataDirectory, of identity: LogMetadata, on disk: any Disk)
@@ -30,6 +32,7 @@ package final class HealingThread: Sendable {
             case .log(_, let promises):
                 try PromiseFile.markLog(in: directory, of: identity, promises: promises, on: disk)
             case .state: try PromiseFile.markState(in: directory, of: identity, on: disk)
+            case .database(let reason): DamageMark(in: directory).set(reason: reason, isUsable: false)
             }
         }
     }
@@ -87,18 +90,23 @@ package final class HealingThread: Sendable {
         let (logger, snapshots) = (
             fatal.logger, (try? SnapshotDirectory(directory.snapshots).snapshots()) ?? []
         )
-        let fields: Logger.Metadata = ["path": "\(directory.database)", "error": "\(error)"]
         if isCovered.body?() == true
             || snapshots != tried && DirectoryRecovery(existing: directory, logger: logger).canRebuild
         {
             DamageMark(in: directory).set(reason: "\(error)")
-            restart("the database is damaged; the member starts again to rebuild it", fields)
-            fatal("\(error). Start the member again, which rebuilds the database")
+            restartToRebuild("\(error)")
         }
         guard exchange(&tried, with: snapshots) == nil else { return }
         logger.error(
             "the database is damaged, and nothing can replace it; the member serves the rest",
-            metadata: fields)
+            metadata: ["path": "\(directory.database)", "error": "\(error)"])
+    }
+
+    private func restartToRebuild(_ reason: String) -> Never {
+        restart(
+            "the database is damaged; the member starts again to rebuild it",
+            ["path": "\(directory.database)", "error": "\(reason)"])
+        fatal("\(reason). Start the member again, which rebuilds the database")
     }
 
     package func found(_ found: Damage) -> Never {
@@ -118,6 +126,9 @@ package final class HealingThread: Sendable {
                 "the data is not that of the cluster; the member starts again to get all from the others",
                 ["path": "\(directory.database)", "error": "\(reason)"])
             fatal("\(reason). Start the member again, which gets all from the others")
+        case .database(let reason):
+            mark(damage, reason)
+            restartToRebuild(reason)
         case .log(let reason, _):
             mark(damage, reason)
             restart(

@@ -10,15 +10,26 @@ import Transfer
 /// Raft begins with all entries in memory that the database lacks. After a rebuild those are all since the
 /// newest snapshot, which may be gigabytes.
 extension DirectoryRecovery {
+    /// Whether the database that the survey has opened is the one with which the member starts.
+    func keepsDatabaseAsItIs(_ plan: StartPlan, _ survey: DirectorySurvey) -> Bool {
+        guard case .keep = plan.database else { return false }
+        if case .replace = plan.log { return false }
+        return survey.outline.flatMap { endOfReplay(of: $0, for: plan, survey) } == nil
+    }
+
+    /// That of the log which `prepareLog` has left.
+    func outline(after plan: StartPlan, _ survey: DirectorySurvey) throws(BootError) -> LogOutline? {
+        guard case .replace = plan.log else { return survey.outline }
+        return try journal(LogOutline(of: directory.wal, disk: disk))
+    }
+
     /// The entry up to which the WAL is applied beforehand. Nil if the database is not far behind.
     ///
     /// The plain bytes of two segments are left to Raft, if its memory allows. A crash seldom leaves the
     /// database further behind.
-    func endOfReplay(for plan: StartPlan, _ survey: DirectorySurvey) -> EntryID? {
+    func endOfReplay(of log: LogOutline, for plan: StartPlan, _ survey: DirectorySurvey) -> EntryID? {
         let left = MemoryBudget.own[.entries] < logOptions.segmentSize ? 0 : 2 * Int(logOptions.segmentSize)
-        guard skipsOldSegments, case .keep = plan.log, plan.mark == nil, let log = survey.outline,
-            let index = log.index(followedBy: left)
-        else { return nil }
+        guard skipsOldSegments, let index = log.index(followedBy: left) else { return nil }
         let (applied, end) = (
             survey.state(after: plan.database).consistentIndex, min(log.state.commit, index)
         )

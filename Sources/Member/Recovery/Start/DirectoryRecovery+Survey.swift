@@ -31,8 +31,9 @@ extension DirectoryRecovery {
     func survey(skipsOldSegments: Bool = false, _ read: DatabaseReading) throws(BootError) -> DirectorySurvey
     {
         // Reading a marked database may end the process, so that is the last resort.
-        if let marked = DamageMark(in: directory).reason, case let rest = try surveyWithoutDatabase(marked),
-            !rest.needsNewLog
+        let mark = DamageMark(in: directory)
+        if let marked = mark.reason, case let rest = try surveyWithoutDatabase(marked),
+            !rest.needsNewLog || !mark.isUsable
         {
             return rest
         }

@@ -118,7 +118,7 @@ package struct DirectoryRecovery {
             }
         }
         // Nobody has the file open when it is replaced.
-        if case .keep = plan.database, endOfReplay(for: plan, survey) == nil {} else { opened = nil }
+        if !keepsDatabaseAsItIs(plan, survey) { opened = nil }
         // A database of format 1 gets the number when it is converted.
         if isCompressing, opened?.environment.format != .plain { try format.declare(FormatFile.compressed) }
         var boot = try carryOut(plan, survey) { () throws(BootError) in
@@ -153,7 +153,8 @@ package struct DirectoryRecovery {
             }
             var granted: StartPlan.Grant?
             // A database with damaged values is given up only for a copy that peers have promised.
-            let damage = remedy == .heal && survey.mark == nil && survey.loss == nil ? survey.damage : nil
+            let mayAsk = remedy == .heal && survey.mark == nil && (survey.loss == nil || survey.hasNewLoss)
+            let damage = mayAsk ? survey.damage : nil
             if remedy != .refuse, survey.hasNewLoss || damage != nil {
                 switch consent(survey) {
                 case .granted(let grant): granted = grant
@@ -180,7 +181,7 @@ package struct DirectoryRecovery {
         if let cause = plan.bumpCause { try markBump(cause) }
         try prepareLog(plan, survey)
         try rebuilder.run()
-        if let log = survey.outline, let end = endOfReplay(for: plan, survey) {
+        if let log = try outline(after: plan, survey), let end = endOfReplay(of: log, for: plan, survey) {
             try replay(log, through: end, into: open())
         }
         let database = try open()

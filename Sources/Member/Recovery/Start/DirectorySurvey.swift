@@ -119,7 +119,7 @@ package struct DirectorySurvey {
             base = SnapshotMetadata(id: recorded.id, configuration: known)
         }
         let end = committedOnly ? outline?.state.commit ?? salvage?.commit : nil
-        let found = (outline?.changes ?? salvage?.entries ?? [])
+        let found = (outline?.changes ?? salvage?.changes ?? [])
             .filter { $0.kind != .normal && $0.index > base.id.index && $0.index <= end ?? $0.index }
             .reduce(base.configuration) { (try? ForcedCluster.applying($1, to: $0)) ?? $0 }
         return found.voters.isEmpty ? nil : found

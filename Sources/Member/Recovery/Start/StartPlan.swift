@@ -34,7 +34,7 @@ package struct StartPlan {
         case create
         case keep
         /// The log is kept aside. The new one begins at `base`, and has the entries of the salvage.
-        case replace(LogMetadata, base: SnapshotMetadata?, HardState, [Entry])
+        case replace(LogMetadata, base: SnapshotMetadata?, HardState, LogSalvage?)
     }
 
     enum DatabaseStep {
@@ -175,7 +175,7 @@ package struct StartPlan {
         guard !found.discardsState, let salvage = survey.salvage else {
             mark = PromiseFile.Content(promises: found.discardsState ? found.promises : nil)
             mark?.hasDiscarded = true
-            (log, database) = (.replace(identity, base: nil, HardState(term: Term(1)), []), .discard)
+            (log, database) = (.replace(identity, base: nil, HardState(term: Term(1)), nil), .discard)
             return
         }
         var mark = found
@@ -192,7 +192,7 @@ package struct StartPlan {
         let term = max(mark.promises?.term ?? Term(1), salvage.state.term, kept.term)
         let vote = term == mark.promises?.term ? mark.promises?.vote : nil
         let state = HardState(term: term, vote: vote, commit: salvage.commit)
-        log = .replace(identity, base: base, state, salvage.entries)
+        log = .replace(identity, base: base, state, salvage)
         database =
             switch (survey.spares.snapshots.first, survey.databaseFault) {
             case (let snapshot?, let reason?): .rebuild(.snapshot(snapshot), reason: reason)
@@ -207,8 +207,8 @@ extension StartPlan {
     /// What a start does besides reading its files, in its order. Each completes "A start …".
     package var steps: [String] {
         var steps: [String] = []
-        if case .replace(_, let base, _, let entries) = log {
-            let last = entries.last?.index ?? base?.id.index ?? LogIndex(0)
+        if case .replace(_, _, _, let salvage) = log {
+            let last = salvage?.kept.index ?? LogIndex(0)
             steps.append(
                 "begins a new log with all up to index \(last.rawValue), and keeps any old one aside")
         } else if loss != nil {

@@ -1,3 +1,4 @@
+import MVCC
 import Raft
 import Recovery
 import Store
@@ -33,9 +34,11 @@ package struct FailurePolicy: Sendable {
             guard hadLog, membership.members.canSpare(membership.localID) else { return .exit }
             return .heal(.log(reason: loss.proof(at: membership.localID), nil))
         case .logDamaged(let reason, let promises): return .heal(.log(reason: reason, promises))
-        case .logNotWritten, .logNotClosed, .databaseNotRead, .databaseNotWritten, .entryNotApplied,
-            .snapshotNotInstalled:
-            return .exit
+        case .databaseNotRead(let error), .databaseNotWritten(let error):
+            // Without its database it still votes and logs, and the others may need that for their majority.
+            guard error.isDamage, membership.members.canSpare(membership.localID) else { return .exit }
+            return .heal(.database(reason: "\(error)"))
+        case .logNotWritten, .logNotClosed, .entryNotApplied, .snapshotNotInstalled: return .exit
         }
     }
 }

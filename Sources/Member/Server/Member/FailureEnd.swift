@@ -1,5 +1,6 @@
 import DaemonConfiguration
 import Journal
+import MVCC
 import Raft
 import Recovery
 import RunningMember
@@ -51,7 +52,8 @@ struct FailureEnd: Sendable {
         case .logNotClosed(let error):
             "the log could not be closed: \(error). Check the disk and its free space "
                 + "before the next start, which checks the log"
-        case .databaseNotRead(let error):
+        case .databaseNotRead(let error),
+            .databaseNotWritten(let error) where error.isDamage:
             "the database could not be read: \(error). Check the disk and start the member "
                 + "again. If it cannot repair its database, replace the member, or save what is left with "
                 + "`etcdutl snapshot export --salvage`"

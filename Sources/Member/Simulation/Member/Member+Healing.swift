@@ -49,7 +49,7 @@ extension Member {
     func heal(_ damage: HealingThread.Damage) {
         die(.killed)
         switch damage {
-        case .log: isHealing = true
+        case .log, .database: isHealing = true
         case .state: cluster.note("member \(place) gives its state up")
         }
         do { try damage.mark(in: directory, of: identity, on: disk) } catch {

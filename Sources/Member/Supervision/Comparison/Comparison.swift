@@ -44,6 +44,7 @@ struct Comparison {
     private var theirs = Revisions(keys: 0)
     private var members: [ClusterMember]?
     private var isCurrent = false
+    private var isHealing = false
 
     init(keysOf peer: ClusterMember, with own: KeysHash) {
         (self.peer, self.own, steps) = (peer, own, [(.hash(revision: own.hashRevision), false)])
@@ -62,7 +63,7 @@ struct Comparison {
         }
         let hasAccounts = state.revisions.auth ?? 0 > 1 && peer.isStarted
         if program.tellsHash, hasAccounts { asked.append(.authRevision) }
-        self.peer = peer
+        (self.peer, self.isHealing) = (peer, isHealing)
         steps = (asked + [.report]).map { ($0, false) } + [(.readIndex, true)]
         before = (state.revisions, state.stages)
     }
@@ -80,7 +81,10 @@ struct Comparison {
             if isOwn { own = found } else { hash = found }
             if let own, let hash { return conclude(compare(own, hash)) }
             theirs = Revisions(keys: found.hashRevision, compaction: found.compactRevision)
-        case (.hash, .refusal): result = .unknown
+        case (.hash, .refusal):
+            // The peer has read all its records for its hash, so it has a better copy.
+            let isWorse = isOwn && isHealing && state.isDamaged
+            result = isWorse ? .different(what: "damaged records", revision: theirs.keys) : .unknown
         case (.status, .status(let revision, let hasCaughtUp)):
             (theirs.keys, isCurrent) = (revision, hasCaughtUp)
         case (.status, _):

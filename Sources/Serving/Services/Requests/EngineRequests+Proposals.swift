@@ -1,5 +1,6 @@
 import EtcdAPI
 import HTTP
+import MVCC
 import Invariants
 import Net
 import Raft
@@ -28,6 +29,12 @@ extension EngineRequests {
         data.appendInternalRaftRequest(
             kind, request, id: id, username: asker.user, authRevision: asker.revision)
         guard data.count <= context.limits.requestBytesMax else { return .requestTooLarge }
+        // Once it is in the log, this member would have to stop at it.
+        if context.keyspace.mayHaveDamagedKeys,
+            context.keyspace.hasDamagedValue(in: RequestReach(kind, request).needed)
+        {
+            return GRPCStatus(StoreError.damagedValue)
+        }
         if context.membership.expectsEtcd {
             switch screen(kind, request, by: asker) {
             case .passed(let differences): data.appendField(EtcdDifferences.fieldNumber, differences.rawValue)

@@ -38,18 +38,18 @@ extension KeyspaceReader {
     /// Some records before one that is not in memory it sets `isNearMissingRecord`, so that `body` can end
     /// the walk at a good place. If that goes on, or if the first ones are missing, it throws `notInMemory`.
     func changes(
-        from: Revision, through: Int64, above floor: WatchFloor?,
+        from: Revision, through: Int64, above floor: WatchFloor?, isUnseen: ([UInt8]) -> Bool,
         _ body: (_ revision: Revision, _ isTombstone: Bool, _ record: borrowing RawSpan) -> Bool
     ) throws(MVCCError) -> Bool {
         guard let cache = coldCache(count: Int(through - from.main), sample: { from }) else {
-            return try keyspace.changes(from: from, through: through, floor: floor, body)
+            return try keyspace.changes(from: from, through: through, floor: floor, isUnseen: isUnseen, body)
         }
         // The walk ends at the first record of a later revision.
         let end = Revision(main: through + 1)
         guard var reach = cache.reach(from: from, through: end) else { throw .notInMemory }
         defer { isNearMissingRecord = false }
         var isCut = false
-        let isRead = try keyspace.changes(from: from, through: through, floor: floor) {
+        let isRead = try keyspace.changes(from: from, through: through, floor: floor, isUnseen: isUnseen) {
             revision, isTombstone, record in
             guard body(revision, isTombstone, record) else { return false }
             if revision >= reach.lowerBound, !isNearMissingRecord {

@@ -157,10 +157,16 @@ extension WatchHub {
             isHeavy = !self.visit(main, isTombstone, record, scan, index, &gathering)
             return !isHeavy && (scan.audience == .synced ? self.failedRead == nil : self.mayReadOn)
         }
+        func isUnseen(_ key: [UInt8]) -> Bool {
+            var slots: [Int] = []
+            index.find(key, into: &slots)
+            return slots.isEmpty
+        }
         do throws(MVCCError) {
             guard
                 try reader.changes(
-                    from: Revision(main: scan.from), through: scan.through, above: scan.floor, body)
+                    from: Revision(main: scan.from), through: scan.through, above: scan.floor,
+                    isUnseen: isUnseen, body)
             else { return .replaced }
             if let failure = failedRead.take() { throw failure }
         } catch {

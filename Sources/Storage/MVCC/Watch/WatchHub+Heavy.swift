@@ -58,10 +58,9 @@ extension WatchHub {
             if self.slotsOfKey.count > 1 + budget.bytes / Cost.step { stop = revision }
             return stop == nil
         }
-        guard try reader.changes(from: unsyncing.cursor, through: unsyncing.through, above: floor, body)
-        else {
-            return rejoin(floor)
-        }
+        let isRead = try reader.changes(
+            from: unsyncing.cursor, through: unsyncing.through, above: floor, isUnseen: { _ in true }, body)
+        guard isRead else { return rejoin(floor) }
         self.unsyncing = stop.map { Unsyncing(cursor: $0, through: unsyncing.through) }
         if stop == nil { nextRevision = unsyncing.through + 1 }
     }
@@ -162,7 +161,10 @@ extension WatchHub {
             return self.mayReadOn
         }
         let from = Revision(main: member.next, sub: start)
-        let isRead = try reader.changes(from: from, through: member.next, above: floor, body)
+        // Bytes have no padding.
+        let isUnseen = { (key: [UInt8]) in unsafe !range.contains(key.span.bytes) }
+        let isRead = try reader.changes(
+            from: from, through: member.next, above: floor, isUnseen: isUnseen, body)
         if let failure = failedRead.take() { throw failure }
         if missingPairs != nil { throw .notInMemory }
         guard isRead else { return nil }

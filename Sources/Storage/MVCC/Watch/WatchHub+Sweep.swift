@@ -131,10 +131,10 @@ extension WatchHub {
             for place in self.slotsOfKey { self.survey?.note(revision.sub, at: place) }
             return true
         }
-        if try !reader.changes(from: start, through: start.main, above: self.floor(keeping: start.main), body)
-        {
-            rejoin(floor)
-        }
+        let isRead = try reader.changes(
+            from: start, through: start.main, above: self.floor(keeping: start.main), isUnseen: { _ in true },
+            body)
+        if !isRead { rejoin(floor) }
         if let stop { survey?.cursor = stop } else { survey?.isDone = true }
         return true
     }

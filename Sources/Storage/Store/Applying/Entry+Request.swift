@@ -19,6 +19,15 @@ extension Entry {
         return transaction?.hasFewKeys == true ? request.id : nil
     }
 
+    package var enablesAuthentication: Bool { request?.kind == .authEnable }
+
+    /// Nil if it has no request.
+    package var reach: RequestReach? {
+        guard let request, let kind = request.kind else { return nil }
+        // The span does not outlive `data`.
+        return unsafe RequestReach(kind, data.span.bytes.extracting(request.at))
+    }
+
     var request: EntryRequest? {
         guard kind == .normal else { return nil }
         // The span does not outlive `data`.

@@ -34,7 +34,7 @@ package struct ApplyResults: Sendable {
 /// 1. The state after entry i depends on the entries up to i alone: no clock, random number or flag of this
 ///    member influences what is stored. (The leader uses the time for expiries, which are not stored.)
 /// 2. An entry is refused before its first change or not at all. Only a failure of the database interrupts
-///    it, and then the member stops.
+///    it, and then the member stops. So does a damaged value, because another replay would have it.
 /// 3. Each batch ends with one batch for the flush: keys, buckets and the consistent index of the same
 ///    entry become durable in one transaction, so a replay starts exactly behind it.
 package final class StateMachine {
@@ -153,17 +153,7 @@ package final class StateMachine {
         let isAwaited = boot.issued(request.id)
         // Neither changes anything. Only etcd proposes them, the second for its tests.
         if kind == .range || kind == .downgradeVersionTest { return nil }
-        var outcome: Outcome?
-        let before = keyspace.currentRevision
-        do {
-            outcome = try apply(request, in: bytes, of: entry.index, isAwaited: isAwaited, at: now)
-        } catch {
-            // Any other member would apply the entry, so only a sole one may refuse it.
-            guard error.isDamage, keyspace.currentRevision == before, membership.members.count == 1 else {
-                throw error
-            }
-            outcome = .failure(.damagedValue)
-        }
+        var outcome = try apply(request, in: bytes, of: entry.index, isAwaited: isAwaited, at: now)
         if outcome == nil, let plain = request.inPlainForm(bytes) {
             // The span does not outlive `plain`.
             outcome = try unsafe apply(

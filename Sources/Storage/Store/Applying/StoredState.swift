@@ -179,7 +179,7 @@ package struct StoredState: Sendable, Equatable {
         lessor.restore(leases, attached: attached)
     }
 
-    private static func forEachLeasedKey(
+    package static func forEachLeasedKey(
         _ keyspace: Keyspace, _ body: (_ key: [UInt8], _ lease: Int64) -> Void
     ) throws(MVCCError) {
         var options = SelectionOptions()

@@ -19,7 +19,10 @@ package struct StoredAuth: Sendable, Equatable {
         static let revision = Array("authRevision".utf8)
     }
 
-    static func enabledChange(_ isEnabled: Bool) -> BucketChange {
+    /// Without this user authentication cannot be on.
+    package var hasRoot: Bool { users.contains { $0.name == AuthState.root } }
+
+    package static func enabledChange(_ isEnabled: Bool) -> BucketChange {
         BucketChange(.auth, key: Key.enabled, value: [isEnabled ? 1 : 0])
     }
 
