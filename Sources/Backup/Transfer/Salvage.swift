@@ -39,7 +39,8 @@ struct Salvage {
         var records = SalvagedRecords(
             into: try backend { () throws(BackendError) in try BulkLoad(replacing: path) })
         try records.read(database)
-        let spare = records.isWhole ? nil : try makeSpare(at: path + ".spare")
+        // There may be no room for it, which must not cost the rest.
+        let spare = records.isWhole ? nil : try? makeSpare(at: path + ".spare")
         if let spare, records.isSurpassed(at: spare.index, isEndOfLog: spare.log?.isExhaustive == true) {
             if let log = spare.log, let wal { report.noteEnd(of: log, in: wal) }
             let keyspace = try onKeyspace { () throws(MVCCError) in

@@ -33,9 +33,8 @@ struct SalvageReport {
             case .key: describeChanges(lost)
             case .lease: try describeLeases(state, keyspace)
             case .auth:
-                add(
-                    "whether authentication was on. It is \(state.auth.isEnabled ? "on" : "off") in the backup"
-                )
+                let now = state.auth.isEnabled ? "on" : "off"
+                add("whether authentication was on. It is \(now) in the backup")
             case .authUsers:
                 let root = state.auth.isEnabled && !state.auth.hasRoot ? ", and root is among them" : ""
                 add("\(count) of the users\(root). Check the passwords and roles of the others")
@@ -65,9 +64,9 @@ struct SalvageReport {
                 "changes of unknown keys. Any key may be missing, be older, or be back after its deletion")
         }
         add(
-            "\(lost.count(in: .key)) changes of unknown keys, at revisions \(first) to \(last). A key that was "
-                + "written then may be missing. One whose mod revision is at most \(last) may be older, or be "
-                + "back after its deletion")
+            "\(lost.count(in: .key)) changes of unknown keys, at revisions \(first) to \(last). A key that "
+                + "was written then may be missing. One whose mod revision is at most \(last) may be older, "
+                + "or be back after its deletion")
     }
 
     private mutating func describeLeases(_ state: StoredState, _ keyspace: Keyspace) throws(TransferError) {

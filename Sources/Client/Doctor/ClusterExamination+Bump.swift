@@ -20,7 +20,8 @@ extension ClusterExamination {
             .warning(
                 nil,
                 "\(event) within the last day, so writes after revision \(whole(kept)) may be missing. "
-                    + "It has raised its revision, ended all watches, and renews no lease from before\(exception)",
+                    + "It has raised its revision, ended all watches, and renews no lease from before"
+                    + exception,
                 next: "\(etcdctl("snapshot save NEW.db"))  # once clients have found their data")
         ]
     }

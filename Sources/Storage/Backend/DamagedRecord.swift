@@ -21,7 +21,7 @@ extension Block {
 
     /// The plain value of a damaged record, with a single flipped bit turned back.
     ///
-    /// Other damage of n bits looks like one flipped bit in n of 2^32 cases. So this is never taken for sound.
+    /// In a value of n bits, other damage looks like that in n of 2^32 cases. So this is never served.
     func likelyValue(_ index: Int) -> [UInt8] {
         let record = unsafe self[index]
         guard unsafe hasCompressedValue(index) else {

@@ -6,7 +6,6 @@ import os
 import pathlib
 import queue
 import re
-import signal
 import threading
 import time
 
@@ -17,8 +16,8 @@ from framework.clients.frames import DATA, RST_STREAM, Connection, call
 from framework.clients.large_responses import ALL, delete, json_messages
 from framework.clients.rpc import Client, message, outcome
 from framework.clients.windows import MIB, SMALL_WINDOWS, ask, fill, open_windows
-from framework.faults.small_disks import on_small_disk
 from framework.faults.pauses import paused
+from framework.faults.small_disks import on_small_disk
 from framework.members.clusters import Cluster
 from framework.members.memory import held_bytes
 from framework.members.proxies import Proxy

@@ -181,7 +181,8 @@ def test_a_compaction_gets_past_a_damaged_value_that_is_compressed(sole):
     assert count_keys(sole) == COUNT + 1
 
 
-@pytest.mark.parametrize(("text", "lost"), [(OLD, '"victim". It is saved'), (PRESENT, '"present". It is'), (BUCKET, None)])
+@pytest.mark.parametrize(("text", "lost"), [
+    (OLD, '"victim". It is saved'), (PRESENT, '"present". It is saved'), (BUCKET, None)])
 def test_a_salvage_saves_all_that_is_sound_and_lists_the_rest(sole, tmp_path, text, lost):
     flip_all(database(sole), text)
     before, (revision, expected) = files(sole), sole.expected

@@ -54,6 +54,10 @@ def drop_snapshots(member):
         path.unlink()
 
 
+def flip_bit_of(member, text):
+    flip_all(database(member), text)
+
+
 def zero_page_of(member, text):
     data = bytearray(database(member).read_bytes())
     for start in [found.start() // PAGE * PAGE for found in re.finditer(text, data)]:
@@ -125,7 +129,7 @@ def test_a_salvage_takes_from_a_snapshot_what_the_database_has_lost(sole, is_emp
     assert contents(sole)[1] == expected
 
 
-@pytest.mark.parametrize("harm", [lambda member, text: flip_all(database(member), text), zero_page_of], ids=["bit", "page"])
+@pytest.mark.parametrize("harm", [flip_bit_of, zero_page_of])
 def test_no_loss_turns_authentication_off(sole, harm):
     for step in "user add root:secret", "user grant-role root root", "auth enable":
         assert sole.etcdctl(*step.split())[0] == 0

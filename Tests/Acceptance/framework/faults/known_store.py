@@ -19,7 +19,8 @@ class Connection:
         self.client, self.metadata = Client(server.endpoint, *RECONNECTING), None
         if has_auth:
             request = message("AuthenticateRequest")(name="root", password="secret")
-            self.metadata = [("token", answer_of(self.client.unary, "etcdserverpb.Auth", "Authenticate", request).token)]
+            answer = answer_of(self.client.unary, "etcdserverpb.Auth", "Authenticate", request)
+            self.metadata = [("token", answer.token)]
 
     def call(self, service, method, request, response=None):
         return self.client.unary(f"etcdserverpb.{service}", method, request, response, metadata=self.metadata)

@@ -19,5 +19,6 @@ def damaged(data, earlier, places, kind, chance):
         elif kind == "foreign sector":
             result[start:start + size] = data[other:other + size]
         else:
-            result[start:start + size] = (earlier[start:start + size] if kind == "lost page" else b"").ljust(size, b"\0")
+            left = earlier[start:start + size] if kind == "lost page" else b""
+            result[start:start + size] = left.ljust(size, b"\0")
     return bytes(result)
