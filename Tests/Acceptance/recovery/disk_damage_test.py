@@ -129,7 +129,9 @@ class Story:
             eventually(lambda: not victim.is_running or answers(), seconds=60)
         finally:
             print(victim.process.own_log() if not victim.is_running else victim.log_text()[-3000:])
-        assert victim.is_running or may_refuse and "--salvage" in victim.process.own_log(), victim.log_text()[-3000:]
+        if not victim.is_running:
+            # An empty file has nothing to salvage.
+            assert may_refuse and ("--salvage" in victim.process.own_log() or not database(victim).stat().st_size)
         return victim.is_running
 
     def round(self):

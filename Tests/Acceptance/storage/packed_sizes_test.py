@@ -48,7 +48,7 @@ def restore(backup, server):
     peer = f"http://127.0.0.1:{server.peer_port}"
     code, _, err = run(
         "etcdutl", "snapshot", "restore", backup, "--data-dir", server.data / "d", f"--name={server.name}",
-        f"--initial-cluster={server.name}={peer}", f"--initial-advertise-peer-urls={peer}")
+        f"--initial-cluster={server.name}={peer}", f"--initial-advertise-peer-urls={peer}", "--bump-revision=0")
     assert code == 0, err
 
 

@@ -123,13 +123,19 @@ final class DamageDrill {
         member.hasFlippedBit = true
     }
 
-    /// Cuts the WAL within its last write of a key.
+    /// Cuts the WAL within the record of its last write of a key. A compressed one has several writes, and a
+    /// part of it would show their tags, although nothing can be read of it.
     private func cutWAL(of member: Member) {
         let segments = member.disk.files(in: member.directory.wal).filter { $0.hasSuffix(".wal") }
         guard let last = segments.last else { return }
         member.disk.damage(member.directory.wal + "/" + last) { bytes in
             guard let place = checker.tags(in: bytes).last else { return }
-            bytes.removeLast(bytes.count - place.offset)
+            var (start, end) = (0, 0)
+            while end <= place.offset {
+                let size = bytes[end..<end + 7].reversed().reduce(0) { $0 << 8 | Int($1) }
+                (start, end) = (end, end + 8 + (size + 7) / 8 * 8)
+            }
+            bytes.removeLast(bytes.count - start - 16)
         }
     }
 
