@@ -171,10 +171,11 @@ def test_the_majority_outlasts_a_member_that_cannot_apply_an_entry(backup):
 
 
 @pytest.mark.slow
-def test_a_rebuild_needs_no_more_memory_for_a_wal_that_is_cut():
+def test_a_rebuild_takes_less_memory_than_half_of_a_long_wal_even_if_that_is_cut():
+    """Raft begins with up to three segments of 64 MB in memory, however many there are."""
     with Server(OURS, "--max-wals=0") as server:
         client = Client(server.start().endpoint)
-        for _ in range(400):
+        for _ in range(800):
             client.kv("Txn", TXN(failure=[{"request_put": {"key": b"k", "value": os.urandom(10**6)}}]))
         peaks = []
         for cut in 0, 1000:
@@ -189,4 +190,4 @@ def test_a_rebuild_needs_no_more_memory_for_a_wal_that_is_cut():
                        server.log_path.read_text()[server.process.log_start:], seconds=120)
             peaks.append(max(samples) >> 20)
         print(peaks)
-        assert peaks[1] < peaks[0] + 64
+        assert max(peaks) < 400

@@ -78,7 +78,10 @@ extension DirectoryRecovery {
         try journal(log.save([], hardState: HardState(term: state.term, vote: state.vote), mustSync: true))
         if let base { try journal(log.saveSnapshot(base)) }
         let isWhole = try salvage?.forEachPortion(in: old, disk: disk) { entries throws(BootError) in
-            try journal(log.save(entries, hardState: nil, mustSync: true))
+            // A start keeps each entry in memory until it has read that it is committed.
+            var reached = state
+            reached.commit = min(state.commit, entries[entries.count - 1].index)
+            try journal(log.save(entries, hardState: reached, mustSync: true))
         }
         guard isWhole != false else {
             throw .database(

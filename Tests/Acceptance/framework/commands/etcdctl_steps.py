@@ -178,7 +178,7 @@ SCRIPTS = [
     "$E get \"$k\" --hex; $E get \"$k\" -w fields | grep -E 'Key|Value'; $E get \"$k\" -w json | grep -o '\"key.*kv'",
     "$E put /etcdctl-check-datascale/x 1; $E check datascale; echo $?",
     "$E snapshot save $D/s.db >/dev/null; $T snapshot restore $D/s.db --data-dir=$D/r 2>/dev/null; echo $?; "
-    "ls -I format $D/r/member; $T snapshot restore $D/s.db --data-dir=$D/r >/dev/null 2>&1; echo $?; "
+    "ls -I format -I bump $D/r/member; $T snapshot restore $D/s.db --data-dir=$D/r >/dev/null 2>&1; echo $?; "
     "$T defrag --data-dir=$D/r >/dev/null 2>&1; echo $?",
     "$T --endpoints=$EP --cacert= get a; echo $?; $T --endpoints=https://$EP --cacert=/no get a; echo $?",
     "$T --endpoints=https://$EP --cert=/no get a; echo $?",
