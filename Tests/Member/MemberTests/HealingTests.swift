@@ -107,7 +107,7 @@ import Testing
         bytes[bit / 8 % line.count] ^= 1 << (bit % 8)
         try SystemDisk().replace(home.directory.member + "/format", by: bytes)
         #expect(try home.boot().restart.amnesia == nil)
-        try SystemDisk().replace(home.directory.member + "/format", by: Array("5 5\n".utf8))
+        try SystemDisk().replace(home.directory.member + "/format", by: Array("6 6\n".utf8))
         #expect(throws: BootError.self) { _ = try home.boot() }
     }
 
