@@ -1,3 +1,4 @@
+import EtcdAPI
 import HTTP
 import Replication
 import Store
@@ -140,8 +141,7 @@ extension GRPCStatus {
     static let unknownHealthService = GRPCStatus(.notFound, "unknown service")
 
     /// A message that is no protobuf of its type; grpc-go's server words it so.
-    static let malformedRequest = GRPCStatus(
-        .internal, "grpc: error unmarshalling request: unexpected EOF")
+    static let malformedRequest = GRPCStatus(RequestSchema.Fault.malformed)
     static let invalidUTF8 = GRPCStatus(
         .internal, "grpc: error unmarshalling request: string field contains invalid UTF-8")
     /// etcd has no such error: its members end.
@@ -153,14 +153,10 @@ extension GRPCStatus {
     static let missingRequest = GRPCStatus(.unknown, "EOF")
 
     init(_ fault: RequestSchema.Fault) {
-        switch fault {
-        case .malformed: self = .malformedRequest
-        // Each level counts against --max-txn-ops, so etcd refuses it for that.
-        case .tooDeep: self.init(StoreError.tooManyOperations)
-        case .wireType(let type, let field):
-            self.init(
-                .internal,
-                "grpc: error unmarshalling request: proto: wrong wireType = \(type) for field \(field)")
+        if case .tooDeep = fault {
+            self.init(StoreError.tooManyOperations)
+        } else {
+            self.init(.internal, fault.text)
         }
     }
 

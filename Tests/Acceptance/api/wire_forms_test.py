@@ -2,6 +2,7 @@
 
 import pytest
 
+from framework.clients.encodings import field, varint
 from framework.clients.rpc import Client, message, modules, outcome
 from framework.members.judges import needs_3_5
 from framework.members.servers import OURS, REAL, Server
@@ -28,14 +29,6 @@ def call(server, path, request):
         client.close()
 
 
-def varint(number):
-    return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
-
-
-def field(number, payload):
-    return varint(number << 3 | 2) + varint(len(payload)) + payload
-
-
 def misfits(descriptor, depth=0):
     """Messages in which one field, at any depth, has the wrong wire type."""
     for each in descriptor.fields:
@@ -60,14 +53,15 @@ def test_every_field_of_the_wrong_wire_type_is_refused_in_the_words_of_etcd(ours
             assert here == there and here[1] == "INTERNAL", (path, request)
 
 
-def test_a_message_that_comes_twice_is_logged_once(ours):
-    """etcd would merge the two, and grant the range from a to z."""
-    assert call(ours, "Auth/RoleAdd", field(1, b"r"))[0] == "ok"
-    request = field(1, b"r") + field(2, field(3, b"zzzzzzzz")) + field(2, field(2, b"a"))
-    assert call(ours, "Auth/RoleGrantPermission", request)[0] == "ok"
-    role = message("AuthRoleGetResponse").FromString(call(ours, "Auth/RoleGet", field(1, b"r"))[1])
-    assert [(each.key, each.range_end) for each in role.perm] == [(b"a", b"")]
-    assert not any(b"zzzzzzzz" in path.read_bytes() for path in ours.data.glob("d/member/wal/*.wal"))
+def test_a_message_that_comes_twice_is_merged_as_by_etcd(ours):
+    request = field(1, b"r") + field(2, field(3, b"z")) + field(2, field(2, b"a"))
+    with Server(REAL).start() as real:
+        for server in (ours, real):
+            assert call(server, "Auth/RoleAdd", field(1, b"r"))[0] == "ok"
+            assert call(server, "Auth/RoleGrantPermission", request)[0] == "ok"
+            role = message("AuthRoleGetResponse").FromString(call(server, "Auth/RoleGet", field(1, b"r"))[1])
+            assert [(each.key, each.range_end) for each in role.perm] == [(b"a", b"z")]
+    assert not any(request in path.read_bytes() for path in ours.data.glob("d/member/wal/*.wal"))
 
 
 def test_unknown_fields_and_padded_numbers_are_taken(ours):

@@ -1,5 +1,4 @@
 import Backend
-import EtcdAPI
 import FoundationEssentials
 import MVCC
 import Raft
@@ -8,6 +7,7 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import EtcdAPI
 @testable import Store
 
 /// What is stored follows from the entries alone: not from a member's flags, clock, id or role.

@@ -10,15 +10,14 @@ enum RequestForm {
 
     /// `operationsMax` is given for a Txn.
     init(_ request: [UInt8], _ schema: RequestSchema, operationsMax: Int?) {
-        // The span does not outlive `request`.
-        let bytes = unsafe request.span.bytes
-        let plain: [UInt8]?
-        do { plain = try schema.isPlain(bytes) ? request : schema.plainForm(of: bytes) } catch {
+        let plain: [UInt8]
+        do { plain = try schema.plain(request) } catch {
             self = .refused(GRPCStatus(error))
             return
         }
-        self = plain.map(Self.plain) ?? .refused(.malformedRequest)
-        guard let plain, let operationsMax else { return }
+        self = .plain(plain)
+        guard let operationsMax else { return }
+        // The span does not outlive `plain`.
         do { unsafe try Transaction.precheck(plain.span.bytes, operationsMax: operationsMax) } catch {
             self = .refused(GRPCStatus(error))
         }

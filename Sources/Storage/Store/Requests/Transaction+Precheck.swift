@@ -1,3 +1,4 @@
+import EtcdAPI
 import Wire
 
 extension Transaction {
@@ -11,7 +12,7 @@ extension Transaction {
     private static func precheck(
         _ bytes: borrowing RawSpan, at range: Range<Int>, allowance: Int, depth: Int
     ) throws(StoreError) {
-        guard depth < depthMax else { return }
+        guard depth < RequestSchema.nestingMax else { return }
         // Comparisons, success and failure are the fields 1 to 3.
         var lists: [[Range<Int>]] = [[], [], []]
         var cursor = WireCursor(range: range)

@@ -1,3 +1,4 @@
+import EtcdAPI
 import MVCC
 import Wire
 
@@ -12,10 +13,6 @@ package struct Transaction: Sendable, Equatable {
         /// A RequestOp without content, which `validate` refuses.
         case empty
     }
-
-    /// Transactions that are nested deeper are refused as malformed, before they can exhaust the stack. Each
-    /// level has at least one operation, and --max-txn-ops is 128, so no valid request is refused.
-    static let depthMax = 512
 
     package var compares: [Comparison] = []
     package var success: [Operation] = []
@@ -45,7 +42,7 @@ package struct Transaction: Sendable, Equatable {
     private init(
         decoding bytes: borrowing RawSpan, at range: Range<Int>, depth: Int, _ omission: RangeOmission?
     ) throws(WireError) {
-        guard depth < Transaction.depthMax else { throw .malformed(offset: range.lowerBound) }
+        guard depth < RequestSchema.nestingMax else { throw .malformed(offset: range.lowerBound) }
         var cursor = WireCursor(range: range)
         var (ofSuccess, ofFailure) = (omission, omission)
         while let field = try cursor.nextInlined(in: bytes) {

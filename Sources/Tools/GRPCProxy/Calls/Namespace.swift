@@ -1,3 +1,4 @@
+import EtcdAPI
 import Invariants
 import Wire
 
@@ -11,11 +12,11 @@ struct Namespace: Sendable {
     /// The first key behind all of the namespace; `\0` where there is none.
     private let end: [UInt8]
 
-    /// A member refuses transactions that are nested more than 512 deep, and each is two messages.
-    private static let depthMax = 2 * 512
+    /// A nested Txn is two messages deep.
+    private static let depthMax = 2 * RequestSchema.nestingMax
 
     /// Why a message cannot be rewritten.
-    enum Fault: Error { case malformed, tooDeep }
+    typealias Fault = RequestSchema.Fault
 
     private enum Direction { case inward, outward }
 

@@ -46,7 +46,13 @@ final class Relay: GRPCHandler, GRPCResponseHandler {
         if request != nil { return }  // there is one, whatever else is sent
         calls.metrics.received(method)
         do {
-            let request = try calls.namespace?.entering(method.shapes.request, bytes) ?? bytes.copied()
+            var request = bytes.copied()
+            // Some members of etcd would read beyond the key of a Range, and so beyond the namespace.
+            if let schema = RequestSchema(method) { request = try schema.plain(request) }
+            if let namespace = calls.namespace {
+                // The span ends with the call.
+                request = unsafe try namespace.entering(method.shapes.request, request.span.bytes)
+            }
             self.request = request
             // Other calls may wait for as long as a lock is held.
             if method.service == .kv { calls.hold(request.count, for: call) }
@@ -54,8 +60,8 @@ final class Relay: GRPCHandler, GRPCResponseHandler {
             if method == .memberList, let directory = calls.directory {
                 return directory.list { [self] answer in finish(with: answer) }
             }
-        } catch Namespace.Fault.tooDeep {
-            return calls.finish(call, method, .tooManyOperations)
+        } catch let fault as RequestSchema.Fault {
+            return calls.finish(call, method, GRPCStatus(fault))
         } catch {
             return calls.finish(call, method, .malformedRequest)
         }
@@ -179,7 +185,10 @@ extension GRPCStatus {
     fileprivate var isEtcdLeaderless: Bool { self == .deadlineExceeded }
 
     /// As a member says it.
-    static let malformedRequest = GRPCStatus(.internal, "grpc: error unmarshalling request: unexpected EOF")
-    static let tooManyOperations = GRPCStatus(
-        .invalidArgument, "etcdserver: too many operations in txn request")
+    static let malformedRequest = GRPCStatus(RequestSchema.Fault.malformed)
+
+    fileprivate init(_ fault: RequestSchema.Fault) {
+        let isTooDeep = if case .tooDeep = fault { true } else { false }
+        self.init(isTooDeep ? .invalidArgument : .internal, fault.text)
+    }
 }

@@ -1,5 +1,3 @@
-import EtcdAPI
-
 /// The fields of the messages that a request consists of, under the names that etcd's errors use for them.
 ///
 /// `field(_:)` is generated. Tests/Acceptance/api/wire_forms_test.py compares every field with etcd.
@@ -21,7 +19,9 @@ package enum RequestSchema: Sendable {
         case list(RequestSchema)
     }
 
-    typealias Field = (name: StaticString, content: Content)
+    /// `isChoice` marks the fields of a `oneof`, of which no message has two. One of them is set at most, and
+    /// it counts even if it is empty.
+    typealias Field = (name: StaticString, content: Content, isChoice: Bool)
 
     /// The request of a call, if entries of the log can contain such a message.
     package init?(_ method: Method) {
@@ -49,7 +49,7 @@ package enum RequestSchema: Sendable {
     }
 
     /// The request of an entry, if etcd copies it there from a client.
-    init?(entry kind: InternalRaftRequest.Kind) {
+    package init?(entry kind: InternalRaftRequest.Kind) {
         switch kind {
         case .put: self = .put
         case .range: self = .range
