@@ -311,7 +311,8 @@ subject(
 subject(
     "Tools",
     [
-        module("Forwarding", ["DaemonConfiguration", "GoFlags", "Net", "Telemetry", "Wire", logging]),
+        module(
+            "Forwarding", ["DaemonConfiguration", "GoFlags", "Net", "Notation", "Telemetry", "Wire", logging]),
         module(
             "GRPCProxy",
             [

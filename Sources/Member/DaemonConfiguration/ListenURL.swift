@@ -1,13 +1,12 @@
 import GoFlags
-import Invariants
 import Net
 import Notation
 
 /// An address to listen on or to tell others: `http://127.0.0.1:2379`, `unix://localhost:2379`.
 ///
-/// http and https carry host and port and nothing else; unix and unixs name a socket file, which is
+/// http and https carry host and port; unix and unixs name a socket file, which is
 /// host, port and path together, as in etcd. Source: etcd client/pkg/types/urls.go.
-package struct ListenURL: Sendable, Hashable {
+package struct ListenURL: Sendable, Hashable, CustomStringConvertible {
     package enum Scheme: String, Sendable {
         case http, https, unix, unixs
 
@@ -18,29 +17,21 @@ package struct ListenURL: Sendable, Hashable {
     package let scheme: Scheme
     /// Without brackets for IPv6; may be empty (`http://:2379`).
     package let host: String
-    /// Decimal digits as written; nil where a socket file has none.
+    /// Nil where a socket file has none, and for a number that is too large to be one.
     package let port: UInt16?
-    /// Only of socket files.
-    package let path: String
+    /// `host:port`, IPv6 in brackets; for a socket file also its path: the file's name.
+    package let address: String
+    /// The URL as etcd writes it. Ids of members are made of it.
+    package let description: String
 
-    package init(scheme: Scheme, host: String, port: UInt16?, path: String = "") {
-        invariant(
-            scheme.isSocketFile || (port != nil && path.isEmpty),
-            "A listen URL needs a port and no path, unless it names a socket file.")
-        self.scheme = scheme
-        self.host = host
-        self.port = port
-        self.path = path
+    package init(scheme: Scheme, host: String, port: UInt16) {
+        (self.scheme, self.host, self.port) = (scheme, host, port)
+        address = (host.utf8.contains(UInt8(ascii: ":")) ? "[\(host)]" : host) + ":\(port)"
+        description = "\(scheme.rawValue)://\(address)"
     }
 
     package static let defaultPeer = ListenURL(scheme: .http, host: "localhost", port: 2380)
     package static let defaultClient = ListenURL(scheme: .http, host: "localhost", port: 2379)
-
-    /// `host:port`, IPv6 in brackets; for a socket file also its path: the file's name.
-    package var address: String {
-        let name = host.utf8.contains(UInt8(ascii: ":")) ? "[\(host)]" : host
-        return name + (port.map { ":\($0)" } ?? "") + path
-    }
 
     /// The host as the system takes it: in a URL the zone of `fe80::1%eth0` follows an escaped `%25`.
     package var systemHost: String { host.replacing("%25", with: "%") }
@@ -49,10 +40,6 @@ package struct ListenURL: Sendable, Hashable {
     package var isBindable: Bool {
         scheme.isSocketFile || host == "localhost" || IPAddress.isLiteral(host)
     }
-}
-
-extension ListenURL: CustomStringConvertible {
-    package var description: String { "\(scheme.rawValue)://\(address)" }
 }
 
 extension ListenURL: Comparable {
@@ -64,7 +51,8 @@ extension ListenURL {
     package init(_ text: String) throws(ValueError) {
         let url = try ServerURL(text)
         guard let scheme = Scheme(rawValue: url.scheme) else { fatalError("A URL has an unknown scheme.") }
-        self.init(scheme: scheme, host: ServerURL.escaped(url.host), port: url.port, path: url.path)
+        (self.scheme, host, port) = (scheme, ServerURL.escaped(url.host), url.port)
+        (address, description) = (url.address, url.text)
     }
 
     /// Comma-separated; sorted by text.

@@ -1,3 +1,4 @@
+import Notation
 import Telemetry
 
 extension ServerConfiguration {
@@ -78,9 +79,6 @@ extension ServerConfiguration {
         package var samplesPerMillion = 0
 
         /// Nil: the address is not `host:port`.
-        package var collector: (host: String, port: UInt16)? {
-            guard let url = try? ListenURL("http://" + address), let port = url.port else { return nil }
-            return (url.systemHost, port)
-        }
+        package var collector: (host: String, port: UInt16)? { ServerURL.address(address) }
     }
 }

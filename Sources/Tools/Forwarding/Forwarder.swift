@@ -2,6 +2,7 @@ import DaemonConfiguration
 import Glibc
 import Logging
 import Net
+import Notation
 import Telemetry
 
 /// Runs `etcd gateway start`, which offers one address for a whole cluster.
@@ -87,10 +88,7 @@ final class Forwarder {
     /// Parses `host:port`, or a URL of which only host and port count.
     private static func target(_ text: String) -> ForwardingTargets.Target? {
         let rest = text.firstRange(of: "://").map { text[$0.upperBound...] } ?? text[...]
-        guard let url = try? ListenURL("http://\(rest.prefix { $0 != "/" })"), let port = url.port else {
-            return nil
-        }
-        return .init(host: url.systemHost, port: port)
+        return ServerURL.address(rest.prefix { $0 != "/" }).map { .init(host: $0.host, port: $0.port) }
     }
 
     private func accepted(_ client: Connection) {

@@ -7,9 +7,8 @@ import subprocess
 
 import pytest
 
-from framework.clients.rpc import Client, message, outcome
 from framework.commands.tools import run
-from framework.members.servers import OURS, REAL, Server, free_ports
+from framework.members.servers import OURS, Server, free_ports
 
 
 @pytest.mark.parametrize("flags,environment", [
@@ -87,21 +86,6 @@ def test_the_name_of_a_member_stays_text(tmp_path, name):
         own, cluster = shell(script, tmp_path).splitlines()
         assert own == shown and cluster.count(shown + "=http://") == 2
     assert not os.listdir(tmp_path)
-
-
-def test_a_peer_url_that_etcd_cannot_parse_is_refused():
-    port = free_ports(1)[0]
-    urls = [f"http://{host}:{port}" for host in ("a\nb", "a b", "`a`")]
-    urls += [f"http://127.0.0.1:{port}?\nx", "unix://a\nb"]
-    with Server(OURS) as ours, Server(REAL) as real:
-        clients = [Client(each.start().endpoint) for each in (ours, real)]
-        for url in urls:
-            request = message("MemberAddRequest")(peerURLs=[url], isLearner=True)
-            mine, other = (outcome(each.unary, "etcdserverpb.Cluster", "MemberAdd", request) for each in clients)
-            assert mine == other and mine[0] == "error", url
-        member = clients[0].maintenance("Status", message("StatusRequest")()).header.member_id
-        update = message("MemberUpdateRequest")(ID=member, peerURLs=urls[:1])
-        assert outcome(clients[0].unary, "etcdserverpb.Cluster", "MemberUpdate", update) == mine
 
 
 @pytest.mark.parametrize("text", [

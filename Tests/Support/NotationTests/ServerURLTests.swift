@@ -4,30 +4,38 @@ import Testing
 
 struct ServerURLTests {
     @Test(arguments: [
-        (" HTTP://A_b:01\n", "http A_b 1 "), ("http://:2379", "http  2379 "),
-        ("https://u:p@w@h:2?a#b", "https h 2 "),
-        ("http://[fe80::1%25lo]:1", "http fe80::1%lo 1 "),
-        ("http://xn--bcher-kva.de:1", "http xn--bcher-kva.de 1 "),
-        ("unix://localhost:2379", "unix localhost 2379 "), ("unixs:///run/a b%", "unixs  0 /run/a b%"),
-        ("unix://./s:1", "unix . 0 /s:1"), ("unix://s", "unix s 0 "),
+        (" HTTP://A_b:01\n", "http A_b 1 A_b:01 http://A_b:01"), ("http://:", "http  0 : http://:"),
+        ("https://u:p@w@h:2?a#b c", "https h 2 h:2 https://u:p%40w@h:2?a#b%20c"),
+        ("http://[fe80::1%25lo]:1", "http fe80::1%lo 1 [fe80::1%lo]:1 http://[fe80::1%25lo]:1"),
+        ("http://a:70000", "http a none a:70000 http://a:70000"),
+        ("unixs:///run/a b%21", "unixs  none /run/a b! unixs:///run/a%20b%21"),
+        ("unix://./s:1", "unix . none ./s:1 unix://./s:1"), ("unix:/s?a", "unix  none /s unix:/s?a"),
     ])
-    func `a URL is split as Go splits it`(text: String, parts: String) throws {
+    func `a URL is split and written as by Go`(text: String, parts: String) throws {
         let url = try ServerURL(text)
-        #expect("\(url.scheme) \(url.host) \(url.port ?? 0) \(url.path)" == parts)
+        let port = url.port?.description ?? "none"
+        #expect("\(url.scheme) \(url.host) \(port) \(url.address) \(url.text)" == parts)
     }
 
     @Test(arguments: [
-        ("", "URL scheme must be"), ("/a:1", "URL scheme must be"), ("unix:s", "URL scheme must be"),
+        ("", "URL scheme must be"), ("/a:1", "URL scheme must be"), (":1", "missing protocol scheme"),
         ("10.0.0.1:1", "first path segment"), ("http://a:1?\nx", "control character"),
-        ("http://a:70000", "invalid port \":70000\""), ("unix://a:b", "invalid port \":b\""),
-        ("http://", "host:port"), ("http://a:", "host:port"), ("http://::1:2", "host:port"),
-        ("http://[::1]", "host:port"), ("http://[::1:2", "host:port"), ("http://u:p@a", "host:port"),
-        ("http://a b:1", "host name"), ("http://%zz:1", "host name"), ("http://a%0a:1", "host name"),
-        ("http://[fe80::1%lo]:1", "host name"), ("http://a:1/", "must not contain a path"),
+        ("unix://a:b", "invalid port \":b\""), ("http://::1:2", "invalid port \"::1:2\""),
+        ("http://", "host:port"), ("http://[::1]", "host:port"), ("http://u:p@a", "host:port"),
+        ("http://[::1:2", "missing ']'"), ("http://[10.0.0.4]:1", "invalid IP-literal"),
+        ("http://[a]:1", "ParseAddr"), ("http://a b:1", "host name"), ("http://%zz:1", "escape \"%zz\""),
+        ("http://a%0a:1", "escape"), ("http://[fe80::1%lo]:1", "escape"), ("unix:///a%", "escape"),
+        ("http://[::1%25é]:1", "escape"), ("http://a:1/", "must not contain a path"),
     ])
     func `the fault of a URL is named`(text: String, fault: String) {
         let error = #expect(throws: ValueError.self) { try ServerURL(text) }
         #expect(error?.text.contains(fault) == true)
+    }
+
+    @Test func `brackets around any host are no reason not to dial it`() {
+        #expect(ServerURL.dialled("http://[10.0.0.4]:1")?.host == "10.0.0.4")
+        #expect(ServerURL.dialled("http://[::1]:1")?.host == "::1")
+        #expect(ServerURL.address("[a]:1")?.host == "a")
     }
 
     @Test func `an address has a host and a port, and its zone may be plain`() {

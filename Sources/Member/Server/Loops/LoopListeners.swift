@@ -62,6 +62,9 @@ struct Sockets: Sendable {
         var ports: [Port] = []
         var bound: Set<String> = []
         for url in urls where bound.insert(url.address).inserted {
+            if url.port == nil, !url.scheme.isSocketFile {
+                throw .configuration("--\(flag): listen tcp \(url.address): invalid port")
+            }
             let address: ListenAddress =
                 url.scheme.isSocketFile
                 ? .unix(path: url.address) : .tcp(host: url.systemHost, port: url.port ?? 0)

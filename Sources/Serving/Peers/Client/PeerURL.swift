@@ -17,13 +17,13 @@ struct PeerURL: Hashable, Sendable {
     init?(_ text: String) {
         var text = text
         while text.hasPrefix("http"), text.hasSuffix("/") { text.removeLast() }
-        guard let url = try? ServerURL(text) else { return nil }
-        let address = String(text.drop { $0 != ":" }.dropFirst(3))
+        guard let url = ServerURL.dialled(text) else { return nil }
+        let address = url.address
         isSecure = url.scheme.hasSuffix("s")
         if url.scheme.hasPrefix("unix"), !address.isEmpty {
             (host, port, authority) = (address.contains("/") ? address : "./" + address, 0, "localhost")
         } else if let number = url.port, number > 0, !url.host.isEmpty {
-            (host, port, authority) = (url.host, number, address)
+            (host, port, authority) = (url.host, number, ServerURL.escaped(address))
         } else {
             return nil
         }

@@ -1,5 +1,4 @@
 import EtcdAPI
-import GoFlags
 import HTTP
 import Net
 import Notation
@@ -45,8 +44,11 @@ final class ClusterService {
     }
 
     private func memberAdd(_ call: GRPCCall, _ request: MemberAddRequest) {
-        let urls = request.peerUrls.map(GoValue.trimmed).sorted()
-        guard !urls.isEmpty, urls.allSatisfy({ (try? ServerURL($0)) != nil && !$0.hasSuffix("://") }) else {
+        guard
+            let urls = Self.stored(request.peerUrls)?.sorted(by: {
+                $0.utf8.lexicographicallyPrecedes($1.utf8)
+            })
+        else {
             return responder.finish(call, .memberAdd, .memberURLsInvalid)
         }
         // The id is made of the URLs and the second, and the id of a removed member is never used again. So
@@ -58,6 +60,12 @@ final class ClusterService {
         change(.add(member), .memberAdd(call))
     }
 
+    /// The URLs as etcd stores them. Nil if a member of etcd would end at them, and again at each start.
+    private static func stored(_ urls: [String]) -> [String]? {
+        let texts = urls.compactMap { try? ServerURL($0).text }
+        return !urls.isEmpty && texts.count == urls.count ? texts : nil
+    }
+
     private func memberRemove(_ call: GRPCCall, _ request: MemberRemoveRequest) {
         guard request.id != 0 else {
             return responder.finish(call, .memberRemove, GRPCStatus(.memberNotFound))
@@ -65,12 +73,14 @@ final class ClusterService {
         change(.remove(MemberID(request.id)), .memberRemove(call))
     }
 
-    /// etcd does not check these URLs. Here they need not be valid either, but each has to be one line.
+    /// etcd stores these URLs unchecked and as they are written. Here each has to be valid, and one line.
     private func memberUpdate(_ call: GRPCCall, _ request: MemberUpdateRequest) {
         guard request.id != 0 else {
             return responder.finish(call, .memberUpdate, GRPCStatus(.memberNotFound))
         }
-        guard !request.peerUrls.contains(where: ServerURL.hasControlCharacter) else {
+        guard Self.stored(request.peerUrls) != nil,
+            !request.peerUrls.contains(where: ServerURL.hasControlCharacter)
+        else {
             return responder.finish(call, .memberUpdate, .memberURLsInvalid)
         }
         change(.update(MemberID(request.id), peerURLs: request.peerUrls), .memberUpdate(call))
