@@ -7,8 +7,9 @@ extension CollectedSettings {
         adoptRetired(&notices)
         adjustForGiven()
         try settings.normalizeLogging()
-        if settings.configuration.web.allowedOrigins.contains("*") {
-            notices.append(.warning("--cors=* lets every page in a browser send requests to this member"))
+        for origin in ["*", "null"] where settings.configuration.web.allowedOrigins.contains(origin) {
+            notices.append(
+                .warning("--cors=\(origin) lets every page in a browser send requests to this member"))
         }
         try settings.check(notices: &notices)
         try checkAdvertised()

@@ -107,7 +107,10 @@ extension Flag {
         case .strings(let path): settings[keyPath: path] = GoValue.words(text)
         case .origins(let path):
             let words = GoValue.words(text)
-            for word in words where word != "*" { _ = try ListenURL(word) }
+            // Unlike etcd it takes the origins of files, extensions and apps, which it refuses otherwise.
+            for word in words where !["*", "null"].contains(word) {
+                if word.hasPrefix("http") || word.firstRange(of: "://") == nil { _ = try ListenURL(word) }
+            }
             settings[keyPath: path] = words
         case .features(let path): try settings[keyPath: path].add(text)
         case .ignored: break

@@ -44,7 +44,8 @@ extension FlagTable {
         Flag("cors", .origins(\.configuration.web.allowedOrigins), "Other web origins allowed (*: all)."),
         Flag(
             "host-whitelist", .strings(\.configuration.web.allowedHosts),
-            "Host names allowed in plain HTTP requests (*: all)."),
+            "Host names that HTTP requests without TLS may use, besides addresses and advertised names "
+                + "(*: any, but not in a browser)."),
     ]
 
     static let peerSecurity: [Flag] = [

@@ -1,35 +1,17 @@
-/// Who may speak plain HTTP to the client port (gRPC is not asked).
+/// The headers by which a browser learns that its page may read the answers of the client port (CORS).
 package struct AccessControl: Sendable {
-    private let hosts: Set<String>
     private let origins: Set<String>
-    private let allowsAllHosts: Bool
     private let allowsAllOrigins: Bool
 
-    /// - Parameters:
-    ///   - hosts: `--host-whitelist`; empty or with `*`: all.
-    ///   - origins: `--cors`; empty or with `*`: all.
-    package init(hosts: [String], origins: [String]) {
-        self.hosts = Set(hosts)
+    /// - Parameter origins: `--cors`; empty or with `*`: all.
+    package init(origins: [String]) {
         self.origins = Set(origins)
-        allowsAllHosts = hosts.isEmpty || hosts.contains("*")
         allowsAllOrigins = origins.isEmpty || origins.contains("*")
     }
 
-    /// The answer of a request that must not reach a page, or nil.
-    ///
-    /// A browser tricked by DNS rebinding sends a foreign host name (CVE-2018-5702); a preflight request
-    /// is answered here for every path.
+    /// The answer to a preflight request, for every path, or nil.
     package func intercept(_ request: WebRequest) -> WebResponse? {
-        if !allowsAllHosts, case let host = AccessControl.hostName(request.header("Host") ?? ""),
-            !hosts.contains(host)
-        {
-            return .error(
-                421,
-                "The host name of this request is not allowed, to protect against DNS rebinding "
-                    + "(CVE-2018-5702).\nStart etcd with --host-whitelist=\(host) to allow it.")
-        }
-        if request.method == "OPTIONS" { return WebResponse(status: 200, headers: headers(for: request)) }
-        return nil
+        request.method == "OPTIONS" ? WebResponse(status: 200, headers: headers(for: request)) : nil
     }
 
     /// What is added to every answer.

@@ -169,7 +169,7 @@ final class HTTP1Session: WebCarrier {
     private func request(_ head: HTTP1Head, _ body: [UInt8]) -> WebRequest {
         WebRequest(
             method: head.method, path: head.path, query: head.query, headers: head.headers, body: body,
-            peer: peer, peerCommonName: host?.peerCommonName)
+            peer: peer, peerCommonName: host?.peerCommonName, isSecure: host?.isSecure == true)
     }
 
     func respond(_ response: WebResponse) {

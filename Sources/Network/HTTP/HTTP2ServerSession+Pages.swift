@@ -10,7 +10,7 @@ extension HTTP2ServerSession {
     /// Takes a request that is no call.
     func openPage(_ streamID: Int32, _ pages: HTTP2Pages, endsStream: Bool) {
         var request = headers.page(from: pages.peer)
-        request.peerCommonName = peerCommonName
+        (request.peerCommonName, request.isSecure) = (peerCommonName, host?.isSecure == true)
         var metadata: [UInt8] = []
         let call = GRPCCall(
             session: self, streamID: streamID, request: headers,

@@ -236,6 +236,7 @@ final class HTTPConnection: ByteMachine, SessionHost {
     func readClock() -> MonotonicTime { .now() }
     var peerDescription: String { connection.peer.description }
     var peerCommonName: [UInt8]? { connection.peerCommonName }
+    var isSecure: Bool { connection.isSecure }
     func peerSecurity() -> PeerSecurity? { connection.peerSecurity() }
     var localAddress: SocketAddress? { connection.localAddress }
     func requestFlush() { connection.requestFlush() }

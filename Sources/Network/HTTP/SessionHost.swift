@@ -9,6 +9,8 @@ package protocol SessionHost: AnyObject {
     var peerDescription: String { get }
     /// The common name of the peer's certificate, if one was required.
     var peerCommonName: [UInt8]? { get }
+    /// Whether the connection has TLS.
+    var isSecure: Bool { get }
     func peerSecurity() -> PeerSecurity?
     /// The address of this end of the connection. Reading it is a system call.
     var localAddress: SocketAddress? { get }
@@ -34,6 +36,7 @@ extension SessionHost {
     package func report(_ limit: ClientLimit) {}
     package func readClock() -> MonotonicTime { now }
     package var peerCommonName: [UInt8]? { nil }
+    package var isSecure: Bool { false }
     package func peerSecurity() -> PeerSecurity? { nil }
     package var localAddress: SocketAddress? { nil }
     package var delivery: (sent: Int, arrived: Int)? { nil }

@@ -110,6 +110,8 @@ package struct WebRequest: Sendable {
     package var peer: SocketAddress
     /// The common name of the client's certificate, if the server required one.
     package var peerCommonName: [UInt8]?
+    /// Whether it has come by TLS.
+    package var isSecure = false
 
     /// The first value of a field. The name is compared without case (ASCII).
     package func header(_ name: String) -> String? { headers.first(named: name) }

@@ -48,7 +48,7 @@ private final class Site {
     let pages: WebEndpoints
     private(set) var answers: [WebResponse] = []
 
-    init(_ listener: WebEndpoints.Listener = .client(AccessControl(hosts: ["*"], origins: []))) {
+    init(_ listener: WebEndpoints.Listener = .client(AccessControl(origins: []))) {
         let metrics = ServerMetrics(registry, methods: [], extensive: false)
         pages = WebEndpoints(
             listener, source: source, registry: registry, metrics: metrics, arguments: ["etcd", "-a\"b"],
@@ -229,18 +229,6 @@ extension WebResponse {
         #expect(site.send("/health")?.header("Access-Control-Allow-Origin") == nil)
     }
 
-    @Test func `a foreign host name is misdirected`() throws {
-        let site = Site(.client(AccessControl(hosts: ["good", "::1"], origins: ["*"])))
-        let status = { (host: String) in site.send("/version", [WebHeader("Host", host)])?.status }
-        #expect(status("good:2379") == 200)
-        #expect(status("good") == 200)
-        #expect(status("[::1]:2379") == 200)
-        #expect(status("evil:2379") == 421)
-        let answer = try #require(site.send("/health", [WebHeader("Host", "evil")]))
-        #expect(answer.text.contains("CVE-2018-5702"))
-        #expect(answer.text.contains("--host-whitelist"))
-    }
-
     @Test func `origins are answered for, preflights at once`() throws {
         let all = Site()
         #expect(all.send("/nothing")?.header("Access-Control-Allow-Origin") == "*")
@@ -248,7 +236,7 @@ extension WebResponse {
         #expect(preflight.text == "200 ")
         #expect(
             preflight.header("Access-Control-Allow-Methods") == "POST, GET, OPTIONS, PUT, DELETE")
-        let some = Site(.client(AccessControl(hosts: [], origins: ["http://a:1"])))
+        let some = Site(.client(AccessControl(origins: ["http://a:1"])))
         let origin = { (name: String) in
             some.send("/version", [WebHeader("Origin", name)])?.header("Access-Control-Allow-Origin")
         }

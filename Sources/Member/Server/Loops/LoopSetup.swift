@@ -160,8 +160,7 @@ struct LoopSetup: Sendable {
         services.followFault()
         guard !exchange(&health.isServing, with: true) else { return }
         do throws(NetError) {
-            let access = AccessControl(
-                hosts: configuration.web.allowedHosts, origins: configuration.web.allowedOrigins)
+            let access = AccessControl(origins: configuration.web.allowedOrigins)
             let gateway = makeGateway(loop, services, http)
             let profiles = configuration.web.profilingEnabled ? ProfilePages(loop) : nil
             let pages = forBrowsers(endpoints(.client(access), health, gateway, profiles), loop)
@@ -201,8 +200,10 @@ struct LoopSetup: Sendable {
 
     /// Puts the rules for browsers before the pages, with the console if there is --enable-ui.
     private func forBrowsers(_ pages: WebEndpoints, _ loop: EventLoop) -> any WebApplication {
-        guard configuration.web.consoleEnabled else { return OriginGuard(before: pages, configuration) }
-        return MemberConsole(before: pages, configuration, auth: store.auth, loop: loop)
+        let behind: any WebApplication =
+            configuration.web.consoleEnabled
+            ? MemberConsole(before: pages, configuration, auth: store.auth, loop: loop) : pages
+        return OriginGuard(before: behind, OriginPolicy(configuration), logger: telemetry.logger)
     }
 
     private func endpoints(

@@ -7,7 +7,7 @@ import Net
 import Store
 import Undo
 
-/// The console of a member on one event loop. It keeps pages of other origins from the endpoints behind it.
+/// The console of a member on one event loop, behind an `OriginGuard`.
 final class MemberConsole: WebApplication {
     /// Stands for a missing token. With any token a call cannot get the rights of the member's certificate.
     private static let noToken = "none"
@@ -45,13 +45,8 @@ final class MemberConsole: WebApplication {
     }
 
     private func refusal(_ request: WebRequest) -> WebResponse? {
-        if ConsolePages.serves(request.path) {
-            // The files hold no data. Behind a proxy requests for scripts seem to be of another origin.
-            return origins.refusal(ofHost: request)
-                ?? (request.onlyFetches ? nil : origins.refusal(ofOrigin: request))
-        }
-        return origins.refusal(ofOrigin: request)
-            ?? (origins.isOfConsole(request) ? pages.refusal(ofChange: request) : nil)
+        !ConsolePages.serves(request.path) && origins.isOfConsole(request)
+            ? pages.refusal(ofChange: request) : nil
     }
 
     /// A job asks the client URLs with the token of the request, and is judged there. The check here keeps
