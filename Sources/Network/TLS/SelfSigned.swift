@@ -7,9 +7,9 @@ import Net
 /// Makes certificates that are signed by their own key only, for members whose operator wants encryption and
 /// no check of identities (--auto-tls).
 package enum SelfSigned {
-    /// Writes `cert.pem` and `key.pem` into `directory`, unless both exist and are valid for another day. The
-    /// directory is created if it is missing. `hosts` are the names and addresses that the certificate is
-    /// valid for.
+    /// Writes `cert.pem` and `key.pem` into `directory`, unless both exist, are valid for another day, and
+    /// name some host. The directory is created if it is missing. `hosts` are the names and addresses that
+    /// the certificate is valid for.
     ///
     /// The key is an ECDSA key on P-521 and the organisation is `etcd`, as in the certificates that etcd
     /// makes (client/pkg/transport).
@@ -18,7 +18,9 @@ package enum SelfSigned {
     ) throws(TLSError) -> (certificate: String, key: String) {
         openssl_start()
         let (certificate, key) = ("\(directory)/cert.pem", "\(directory)/key.pem")
-        if holds(certificate), unsafe access(key, R_OK) == 0 { return (certificate, key) }
+        if holds(certificate, needsNames: !hosts.isEmpty), unsafe access(key, R_OK) == 0 {
+            return (certificate, key)
+        }
         ERR_clear_error()
         guard makeDirectories(directory) else { throw problem("mkdir \(directory)") }
         guard let pair = unsafe openssl_make_key("P-521"), let made = unsafe X509_new() else {
@@ -36,11 +38,12 @@ package enum SelfSigned {
         return (certificate, key)
     }
 
-    private static func holds(_ file: String) -> Bool {
+    private static func holds(_ file: String, needsNames: Bool) -> Bool {
         guard let encoded = try? PEMFile(file, .certificate).certificates.first,
             let certificate = try? Certificate(encoded)
         else { return false }
-        return certificate.notAfter > Int64(time(nil)) + 86_400
+        let lacksNames = needsNames && certificate.extensions.names == nil
+        return certificate.notAfter > Int64(time(nil)) + 86_400 && !lacksNames
     }
 
     private static func fill(_ certificate: OpaquePointer, _ hosts: [String], _ years: UInt) -> Bool {

@@ -147,3 +147,19 @@ def test_who_does_not_finish_his_greeting_is_let_go(pki):
             each.close()
         assert 9 < time.monotonic() - began < 15
         eventually(lambda: "i/o timeout" in rejections(server))
+
+
+def test_a_certificate_of_ones_own_making_names_the_member_that_listens_everywhere(tmp_path):
+    with SecureServer(make(tmp_path, "unused"), ("", ""), "--auto-tls") as server:
+        port, made = server.client_port, server.data / "d/fixtures/client"
+        server.flags += [f"--listen-client-urls=https://0.0.0.0:{port}", f"--advertise-client-urls=https://m.test:{port}"]
+        # One without names is replaced.
+        made.mkdir(parents=True)
+        for file, name in zip(make(tmp_path, "nameless"), ("cert.pem", "key.pem")):
+            file.rename(made / name)
+        server.credentials = ["--cacert", str(made / "cert.pem")]
+        server.start()
+        for host in ("0.0.0.0", "localhost", "m.test"):
+            done = server.curl("--fail", "--connect-to", f"::127.0.0.1:{port}", f"https://{host}:{port}/health")
+            assert done.returncode == 0, done.stderr
+        assert server.etcdctl("put", "k", "v")[0] == 0

@@ -49,7 +49,8 @@ struct MemberSecurity: Sendable {
         let fixtures = configuration.member.dataDirectory + "/fixtures"
         let clients = Side(
             prefix: "", flags: security.client, security: security, directory: fixtures + "/client",
-            urls: listeners.clientURLs + listeners.clientHTTPURLs + listeners.metricsURLs)
+            urls: listeners.clientURLs + listeners.clientHTTPURLs + listeners.metricsURLs,
+            advertised: configuration.cluster.advertiseClientURLs)
         clients.warn(ofPlain: listeners.clientURLs + listeners.clientHTTPURLs, logger)
         func isLeftOut(_ side: Side) -> Bool { side.isAutomatic && selfSigned == .leaveOut }
         if clients.isSecure, !isLeftOut(clients) {
@@ -61,7 +62,8 @@ struct MemberSecurity: Sendable {
         }
         let peers = Side(
             prefix: "peer-", flags: security.peer, security: security, directory: fixtures + "/peer",
-            urls: listeners.peerURLs, domain: configuration.cluster.discovery.srvDomain)
+            urls: listeners.peerURLs, advertised: configuration.cluster.advertisePeerURLs,
+            domain: configuration.cluster.discovery.srvDomain)
         peers.warn(ofPlain: listeners.peerURLs, logger)
         let callsSecurely =
             configuration.cluster.initialCluster.contains("https://") || security.peer.isRequested
@@ -161,6 +163,7 @@ private struct Side {
     /// The folder for self-signed certificates.
     let directory: String
     let urls: [ListenURL]
+    let advertised: [ListenURL]
     /// The domain of --discovery-srv.
     var domain = ""
 
@@ -169,9 +172,11 @@ private struct Side {
     var isAutomatic: Bool { flags.automatic && !isGiven }
 
     var selfMade: SelfMade {
-        let hosts = Set(urls.map(\.host)).subtracting(["", "0.0.0.0", "::"]).sorted()
+        // A certificate has no zones. As that of etcd it names 0.0.0.0, at which nobody else reaches it.
+        var hosts = Set((urls + advertised).map { String($0.host.prefix { $0 != "%" }) })
+        if !hosts.isDisjoint(with: ["0.0.0.0", "::"]) { hosts.formUnion(["localhost", "127.0.0.1", "::1"]) }
         return SelfMade(
-            flag: prefix + "auto-tls", directory: directory, hosts: hosts,
+            flag: prefix + "auto-tls", directory: directory, hosts: hosts.subtracting([""]).sorted(),
             years: security.selfSignedValidityYears)
     }
 
