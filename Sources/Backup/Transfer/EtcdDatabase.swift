@@ -35,6 +35,16 @@ package struct EtcdDatabase {
             .flatMap { ClusterVersion(String(decoding: $0.value, as: UTF8.self)) }
     }
 
+    /// Throws if a later etcd has written it, whose records may have fields that would be lost here.
+    func refuseLaterBackup() throws(TransferError) {
+        guard let file = source.boltFile else { return }
+        let storage = try Self.records(of: "meta", in: file).first { $0.key == RecordName.storageVersion }
+            .flatMap { ClusterVersion(String(decoding: $0.value, as: UTF8.self)) }
+        guard let version = [clusterVersion, storage].compactMap(\.self).max(), version.withoutPatch > .newest
+        else { return }
+        throw .laterBackup(path: source.path, version: version.shortText)
+    }
+
     /// All records of a small bucket.
     private static func records(
         of bucket: String, in file: BoltFile

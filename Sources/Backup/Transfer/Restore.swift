@@ -178,12 +178,14 @@ package struct Restore {
             if source.kind == .bbolt, !plan.skipsHashCheck {
                 try SnapshotTrailer.verify(plan.source, progress: progress)
             }
+            if source.kind == .bbolt { try EtcdDatabase(path: plan.source).refuseLaterBackup() }
             if source.kind == .snapshot { try source.verify(progress: progress) }
             return source
         }
         let (source, wal) = (
             try StateSource(path: plan.source + "/member/snap/db"), plan.source + "/member/wal"
         )
+        if source.kind == .bbolt { try EtcdDatabase(path: source.path).refuseLaterBackup() }
         try LogCatchUp.requireLog(in: wal, of: plan.source)
         if let state = try source.environment.map(storedState),
             let log = try? LogOutline(of: wal, noting: state.lastRequest?.id.index),

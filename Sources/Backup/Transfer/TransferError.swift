@@ -47,6 +47,8 @@ package enum TransferError: Error, Sendable {
     case cancelled
     /// An etcd's database is of a cluster whose version is above that of this program.
     case laterCluster(path: String, version: String)
+    /// A backup is of an etcd whose version is above that of this program.
+    case laterBackup(path: String, version: String)
     /// A real etcd's database where one of this server is needed.
     case notOurs(path: String)
 }
@@ -104,6 +106,11 @@ extension TransferError: CustomStringConvertible {
                 + "\(ClusterVersion.newest.shortText): start etcd again, and lower the version of the "
                 + "cluster with `etcdctl downgrade enable \(ClusterVersion.newest.shortText)`. Then stop all "
                 + "members before you swap the first, because this server runs beside no later etcd"
+        case .laterBackup(let path, let version):
+            "\(path) is a backup of etcd \(version), and this program is \(ClusterVersion.newest.shortText). "
+                + "Restore it with the etcdutl of etcd \(version), start that etcd, and run `etcdctl "
+                + "downgrade enable \(ClusterVersion.newest.shortText)`. A backup that you save then can be "
+                + "restored here"
         case .notOurs(let path): "\(path) is the database of a real etcd: restore it first"
         }
     }

@@ -1,4 +1,5 @@
 import COpenSSL
+import Wire
 
 /// The own certificate, those that are sent behind it, and its private key. Source: Go crypto/tls/tls.go
 /// X509KeyPair.
@@ -59,7 +60,7 @@ import COpenSSL
             throw .material(
                 .key,
                 "tls: the private key in \(path) is encrypted, and nobody is asked for its password: "
-                    + "write it without one (openssl pkey -in \(path) -out NEW)")
+                    + "write it without one (openssl pkey -in \(path.shellWord) -out NEW)")
         }
         if let key = unsafe openssl_decode_private_key(block.bytes, block.bytes.count) { return unsafe key }
         if let seed = try? ed25519Seed(block.bytes),

@@ -203,7 +203,6 @@ extension Reversion.Failure: CustomStringConvertible {
 
     package var description: String {
         let again = "Start the member, wait until `etcdctl endpoint health` succeeds, stop it, and try again"
-        let lower = ", or start the member again and lower the version with `etcdctl downgrade enable`"
         func name(_ version: ClusterVersion) -> String { "\(version.major).\(version.minor)" }
         switch self {
         case .boot(let error): return error.description
@@ -223,7 +222,10 @@ extension Reversion.Failure: CustomStringConvertible {
         case .version(let cluster, let target) where target < cluster:
             return "--target-version \(name(target)): the cluster has version \(name(cluster)), so etcd "
                 + "\(name(target)) cannot be a member. Use etcd \(name(cluster))"
-                + (target < .v3_4 ? "" : lower)
+                + (target < .v3_4
+                    ? ""
+                    : ", or start the member again and lower the version with `etcdctl downgrade enable "
+                        + "\(name(cluster.previous))`")
         case .version(let cluster, let target):
             return "--target-version \(name(target)): the cluster has version \(name(cluster)), and etcd is "
                 + "upgraded by one version at a time. Use etcd \(name(cluster))"

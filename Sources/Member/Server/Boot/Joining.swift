@@ -127,7 +127,8 @@ struct Joining {
         where cluster.major != own.major || cluster.withoutPatch > own {
             throw .cluster(
                 "\(refusal): its version is \(cluster.shortText), and this program is \(own.shortText). "
-                    + "Lower the version of the cluster first, with `etcdctl downgrade enable`")
+                    + "Lower the version of the cluster first, with `etcdctl downgrade enable "
+                    + "\(cluster.previous.shortText)`")
         }
     }
 }

@@ -54,8 +54,9 @@ struct LossAdvice {
                     + restore("FILE")
             }
         }
-        return "restore what is left: " + restore((root + "/member/snap/db").shellWord + " --skip-hash-check")
-            + ". That keeps all up to index \(survey.databaseIndex.rawValue), as --force-new-cluster does"
+        return "restore what is left: " + restoreOfDatabase
+            + ". That keeps all up to index \(survey.databaseIndex.rawValue)"
+            + (survey.holding == nil ? "" : ", as --force-new-cluster does")
             + ". If a backup is newer, restore that"
     }
 
@@ -63,9 +64,18 @@ struct LossAdvice {
         if survey.needsSalvage {
             return "`etcdutl snapshot export --salvage` saves what can be read of this one"
         }
+        // No start can be forced on the files of an etcd.
+        if survey.isOfEtcd, survey.holding == nil, survey.databaseIndex > LogIndex(0) {
+            return "stop the others, and go on alone with all up to index \(survey.databaseIndex.rawValue): "
+                + restoreOfDatabase
+        }
         return survey.holding.map {
             "one start with --force-new-cluster goes on alone with all up to index \($0.last.index.rawValue)"
         }
+    }
+
+    private var restoreOfDatabase: String {
+        restore((directory.absoluteRoot + "/member/snap/db").shellWord + " --skip-hash-check")
     }
 
     /// The restored member goes into a folder of the data directory, because that may be a mount point, and

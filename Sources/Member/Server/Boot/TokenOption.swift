@@ -79,7 +79,7 @@ struct TokenOption: Sendable {
             let path = options["priv-key"] ?? ""
             throw BootError.configuration(
                 "--auth-token: priv-key \(path) is encrypted, and nobody is asked for its password: write it "
-                    + "without one (openssl pkey -in \(path) -out NEW)")
+                    + "without one (openssl pkey -in \(path.shellWord) -out NEW)")
         } catch .keyMismatch {
             throw BootError.configuration(
                 "--auth-token: public and private keys don't match: give pub-key of priv-key")
