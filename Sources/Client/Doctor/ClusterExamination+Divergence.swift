@@ -41,7 +41,8 @@ extension ClusterExamination {
             let add = etcdctl("member add \(each.name) --peer-urls=\(urls) --learner", at: endpoint)
             // The other program would replay the entry at which the members have parted.
             let isEtcdKept = members(running: .etcd).contains { $0.member.id == keepers.first?.member.id }
-            let program = reason == .misapplied ? "swift-etcd" : isEtcdKept ? "etcd" : "it"
+            let isOfEtcd = reason == .misapplied || reason == .intruded
+            let program = isOfEtcd ? "swift-etcd" : isEtcdKept ? "etcd" : "it"
             return .problem(
                 each.name, "\(reason.text), as \(witness.name) has found",
                 next: (place == 0 ? handOver : "") + "\(remove) && \(add)  # "

@@ -28,6 +28,7 @@ package struct MemberState {
     var revisions = Revisions(keys: 1, compaction: -1, auth: 1)
     /// See `DoubtfulEntries`.
     var doubtCount: UInt64 = 0
+    var intrusion: UInt64 = 0
     var alarms: [AlarmRecord] = []
     /// Whether an entry has made the database larger since the alarms last changed.
     var hasGrown = false
@@ -61,6 +62,7 @@ package struct MemberState {
         revisions = Revisions(
             keys: keyspace.currentRevision, compaction: keyspace.compactedRevision, auth: store.auth.revision)
         (doubtCount, isAuthEnabled) = (store.doubtfulEntries.count, store.auth.isEnabled)
+        intrusion = store.doubtfulEntries.intrusion
         (alarms, hasGrown) = (store.alarms.list(), store.alarms.hasGrown)
         isCompactionHeldBack = keyspace.isCompactionHeldBack
         (isDamaged, durableIndex) = (keyspace.environment.damage != nil, status.durableIndex)

@@ -1,6 +1,8 @@
 /// Why a member has to be replaced. The raw value is a label of the metric `etcd_server_member_to_replace`.
 /// Where members disagree about it, the earlier case counts.
 package enum ReplacementReason: String, CaseIterable, Sendable {
+    /// It has applied a change of users or roles for which the user had no permission.
+    case intruded
     /// It differs since an entry that the member which says so has applied by the rules of this server.
     case misapplied
     /// It differs from the majority, and the cause is unknown.
@@ -13,6 +15,7 @@ package enum ReplacementReason: String, CaseIterable, Sendable {
     /// What follows the name of the member in a sentence.
     package var text: String {
         switch self {
+        case .intruded: "has let a user change users or roles without permission, as etcd does under an alarm"
         case .misapplied: "holds other data since a request that etcd applies wrongly"
         case .minority: "holds other data than most members"
         case .undecided: "holds other data than another member, and no majority tells which is right"

@@ -1,10 +1,12 @@
+import Wire
+
 /// The versions this server reports. Those that clients and peers compare are etcd's.
 package enum Version {
     /// The release of swift-etcd itself. The packages take their version from `--version`, and so from here.
     package static let release = "1.7.0"
     /// The release of etcd whose behaviour and protocol this program has. A running member tells the version
     /// of its cluster instead (`Membership.toldVersion`).
-    package static let etcd = "3.7.1"
+    package static let etcd = EtcdPatches.newest
     /// The lowest cluster version this server can join.
     package static let minimumCluster = "3.0.0"
     /// The value of etcd's line for the Go version, for scripts that parse the text.

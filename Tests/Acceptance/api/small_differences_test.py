@@ -97,5 +97,5 @@ def test_a_lone_member_knows_itself_as_a_peer():
 @pytest.mark.parametrize("tool", ["etcdctl", "etcdutl"])
 def test_the_tools_name_the_release_to_people_and_not_to_scripts(tool):
     program, release = pathlib.Path(OURS).with_name(tool), run(OURS, "--version").stdout.splitlines()[-1]
-    assert run(program, "version").stdout == f"{tool} version: 3.7.1\nAPI version: 3.7\n"
+    assert run(program, "version").stdout == f"{tool} version: 3.7.5\nAPI version: 3.7\n"
     assert release.encode() in Terminal(program, "version").finish()[1]

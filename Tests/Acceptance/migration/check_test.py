@@ -40,7 +40,7 @@ def test_a_cluster_of_etcd_is_checked_while_it_serves_and_is_taken_over_only_if_
         wrong, text = check(first)
         assert not wrong and re.findall(r"^(.*): fine$", text, re.MULTILINE) == POINTS, text
         for fact in (f"m3 answers at {third.peer_url}", "m2 runs etcd 3.", "this member runs etcd 3.",
-                     "safest releases to come from are 3.5."):
+                     "safest releases to come from are 3.5.37, 3.6.18, 3.7.5"):
             assert fact in text
         # The certificate may have been made within this second.
         assert re.search("expires in (19|20) days", text)

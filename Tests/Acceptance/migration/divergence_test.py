@@ -10,8 +10,10 @@ import pytest
 
 from framework.clients.odd_requests import ODD, OP, TXN, alarm, member_id
 from framework.clients.rpc import message, outcome
+from framework.commands.checks import check
 from framework.commands.tools import PROGRAMS
 from framework.commands.tools import run as run_tool
+from framework.faults.advice import shell
 from framework.members.judges import needs_3_5, spelled_for
 from framework.members.servers import OURS, QUICK, REAL, REAL_3_4, eventually, free_ports, minor_of
 from framework.migration.mixed import BOTH, PUT, enable_auth, lead, mixed, run, swap, token
@@ -23,9 +25,9 @@ def to_replace(member):
     return {each: reason for reason, each in found}
 
 
-def advice(member):
+def advice(member, *flags):
     """The next commands of doctor by the members that it would replace."""
-    findings = json.loads(run_tool("etcdctl", "--endpoints", member.endpoint, "doctor", "-w", "json")[1])
+    findings = json.loads(run_tool("etcdctl", "--endpoints", member.endpoint, *flags, "doctor", "-w", "json")[1])
     return {each["member"]: each["next"] for each in findings["findings"] if "has found" in each["text"]}
 
 
@@ -72,6 +74,36 @@ def test_what_only_etcd_applies_is_found_in_an_idle_cluster(real, fault, what):
         line = json.loads(ours.logged("a member has to be replaced", seconds=60)[0])
         assert line["name"] == "m1" and line["difference"].startswith(what)
         assert to_replace(ours) == expected
+
+
+@needs_3_5
+def test_the_members_at_which_a_user_has_made_itself_root_are_replaced_and_not_ours():
+    with mixed(REAL, *QUICK, "--strict-reconfig-check=false") as cluster:
+        ours, *others = cluster.members
+        assert "any user can make itself root" in check(ours)[1]
+        ids, root = [member_id(each) for each in others], "--user=root:secret"
+        lead(cluster, others[0])
+        run(ours, "user", "add", "alice:pw")
+        alarm(ours, "ACTIVATE", "NOSPACE")
+        enable_auth(ours)
+        run(others[0], "--user=alice:pw", "user", "grant-role", "alice", "root")
+        assert eventually(lambda: to_replace(ours), seconds=60) == dict.fromkeys(ids, "intruded")
+        assert ours.get("/readyz")[0] == 503
+        run(others[0], root, "alarm", "disarm")
+        commands = advice(ours, root)
+        assert sorted(commands) == ["m2", "m3"] and "then start swift-etcd there" in commands["m2"]
+        for name, command in commands.items():
+            shell("export ETCDCTL_PASSWORD=secret", command)
+            other = next(each for each in others if each.name == name)
+            other.process.wait(timeout=60)
+            other.binary, other.state, other.data = OURS, "existing", other.data / "new"
+            other.log_path.unlink()
+            other.start(wait=False).logged("ready to serve client requests")
+            learner = next(each for each in run(ours, root, "member", "list").splitlines() if each.endswith("true"))
+            eventually(lambda learner=learner: ours.etcdctl(root, "member", "promote", learner.split(",")[0])[0] == 0)
+        for each in cluster.members:
+            eventually(lambda each=each: each.get("/readyz")[0] == 200, seconds=90)
+            assert run(each, root, "user", "get", "alice").split() == ["User:", "alice", "Roles:"]
 
 
 @pytest.mark.slow

@@ -18,7 +18,7 @@ from framework.members.judges import needs_3_5
 from framework.members.servers import ETCDUTL, OURS, REAL, Server, eventually, free_ports, minor_of
 from framework.migration.mixed import BOTH, assert_all_serve, enable_auth, lead, mixed, run, swap
 
-TOLD = {4: "3.4.45", 5: "3.5.33", 6: "3.6.14", 7: "3.7.1"}
+TOLD = {4: "3.4.45", 5: "3.5.37", 6: "3.6.18", 7: "3.7.5"}
 
 
 def etcdctl(member, *arguments):

@@ -213,7 +213,7 @@ extension StartCommand {
         }
         let lines = text.split(separator: "\n").map(String.init)
         #expect(lines.count == 5)
-        #expect(lines[0] == "etcd Version: 3.7.1")
+        #expect(lines[0] == "etcd Version: 3.7.5")
         #expect(lines[1] == "Git SHA: 1a2b3c4")
         #expect(lines[2].hasPrefix("Go Version: "))
         #expect(lines[3].hasPrefix("Go OS/Arch: linux/"))

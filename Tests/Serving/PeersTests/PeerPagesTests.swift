@@ -20,7 +20,7 @@ import Testing
     @Test func `version is told once the member has applied its own addition`() throws {
         #expect(pages().answer(method: "GET", path: "/version").status == 503)
         _ = try membership.apply(.add(ClusterMember(id: MemberID(1), peerURLs: ["http://a:1"])))
-        let expected = #"{"etcdserver":"3.7.1","etcdcluster":"not_decided","storage":"3.7.0"}"#
+        let expected = #"{"etcdserver":"3.7.5","etcdcluster":"not_decided","storage":"3.7.0"}"#
         #expect(pages().answer(method: "GET", path: "/version").body == Array(expected.utf8))
     }
 

@@ -14,7 +14,7 @@ import Testing
         let member = try TestMember()
         try member.put("a", "1")
         let status: StatusResponse = try member.call(.status, StatusRequest())
-        #expect(status.version == "3.7.1")
+        #expect(status.version == "3.7.5")
         #expect(status.dbSize == 65_536)
         #expect(status.dbSizeInUse == 16_384)
         #expect(status.leader == TestMember.rawID)

@@ -13,7 +13,7 @@ import Testing
 
     @Test(arguments: [
         "3.4.23": 10, "3.4.45": 8, "3.5.9": 10, "3.5.30": 7, "3.5.33": 5, "3.6.8": 7, "3.6.14": 3, "3.7.0": 3,
-        "3.7.1": 2,
+        "3.7.1": 2, "3.5.35": 5, "3.5.36": 4,
     ])
     func `has the differences that its patch has not mended`(version: String, count: Int) throws {
         #expect(try release(version).knownDifferences.count == count)

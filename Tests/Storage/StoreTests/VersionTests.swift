@@ -25,7 +25,7 @@ import Testing
         return steering.next(membership, poll: poll, programs: programs)
     }
 
-    @Test(arguments: [("", "3.7.1"), ("3.0.0", "3.7.1"), ("3.3.0", "3.3.27"), ("3.5.0", "3.5.33")])
+    @Test(arguments: [("", "3.7.5"), ("3.0.0", "3.7.5"), ("3.3.0", "3.3.27"), ("3.5.0", "3.5.37")])
     func `a member tells the last release of the cluster's version`(version: String, told: String) {
         #expect(cluster(version).toldVersion.text == told)
     }

@@ -121,7 +121,7 @@ import Testing
         #expect(lines.contains("grpc_server_handled_total{grpc_code=\"DataLoss\",\(call)} 0"))
         #expect(lines.contains("grpc_server_handling_seconds_count{\(call)} 0"))
         #expect(lines.contains("etcd_disk_wal_fsync_duration_seconds_bucket{le=\"8.192\"} 0"))
-        #expect(lines.contains("etcd_server_version{server_version=\"3.7.1\"} 1"))
+        #expect(lines.contains("etcd_server_version{server_version=\"3.7.5\"} 1"))
         let loop = "etcd_debugging_server_watch_send_loop_"
         #expect(lines.contains("\(loop)watch_stream_duration_per_event_seconds_count 0"))
         #expect(lines.contains("\(loop)control_stream_duration_seconds_count 0"))

@@ -9,6 +9,8 @@ struct ComparisonSchedule {
     /// The last time at which `DoubtfulEntries.count` was seen to grow.
     struct Doubt {
         var count: UInt64 = 0
+        /// See `DoubtfulEntries.intrusion`.
+        var intrusion: UInt64 = 0
         var revision: Int64 = 0
         var time = MonotonicTime(nanoseconds: 0)
     }
@@ -18,6 +20,8 @@ struct ComparisonSchedule {
         var revision: Int64
         /// Whether it was found after a doubtful entry.
         var isExplained: Bool
+        /// Whether that entry would have changed users or roles without permission.
+        var followsIntrusion = false
     }
 
     /// Set by two comparisons in a row that have found one.
@@ -89,7 +93,10 @@ struct ComparisonSchedule {
             notBefore = now + Self.pauseMin
         case .different(let what, let revision):
             difference =
-                difference ?? Difference(what: what, revision: revision, isExplained: doubt.count > settled)
+                difference
+                ?? Difference(
+                    what: what, revision: revision, isExplained: doubt.count > settled,
+                    followsIntrusion: doubt.intrusion > settled)
             (isSuspect, agrees, settled) = (false, false, doubt.count)
         }
         lastResult = now

@@ -38,7 +38,9 @@ struct Divergence {
         if compatibility.meetsEtcd || compatibility.hasEtcd && lastEtcd == nil { lastEtcd = now }
         guard let lastEtcd, now - lastEtcd < Self.aftermath || !toReplace.isEmpty else { return [] }
         if state.doubtCount > doubt.count {
-            doubt = .init(count: state.doubtCount, revision: state.revisions.keys, time: now)
+            doubt = .init(
+                count: state.doubtCount, intrusion: state.intrusion, revision: state.revisions.keys, time: now
+            )
         }
         schedules = schedules.filter { id, _ in state.members.contains { $0.id == id } }
         if let id = rota.due(state, at: now) { schedules[id]?.isHashDue = true }
@@ -54,7 +56,7 @@ struct Divergence {
             schedules[peer.id] = schedule
         }
         // As the leader it would spread its state by snapshots, and end leases by it.
-        if hasDiverged, state.leads { actions.append(.handOver(among: heirs(state))) }
+        if toReplace[state.localID] != nil, state.leads { actions.append(.handOver(among: heirs(state))) }
         judge(state, compatibility)
         return due
     }
@@ -75,6 +77,13 @@ struct Divergence {
         if isOpen, 2 * schedules.count(where: { $1.difference != nil }) <= size { return }
         var verdict = Self.verdict(schedules, local: state.localID, size: size, etcd: etcdMembers)
         setDiverged(verdict[state.localID] != nil)
+        // Its clients must not see a second history, but the rights that a user has taken must not stay.
+        let intruded = schedules.filter {
+            etcdMembers.contains($0) && $1.difference?.followsIntrusion == true
+        }
+        if !intruded.isEmpty {
+            verdict = schedules.compactMapValues(\.difference).mapValues { _ in .intruded }
+        }
         for member in state.members where compatibility.isMistaken(member) {
             verdict[member.id] = .updatedLearner
         }
@@ -88,7 +97,7 @@ struct Divergence {
         guard hasDiverged else { return logger.info("this member serves clients again") }
         logger.error(
             "this member holds other data than the cluster, and stops serving clients",
-            metadata: ["next": "\(Self.advice)"])
+            metadata: ["next": "run `etcdctl doctor`, which names the members to replace"])
     }
 
     /// The members to replace. Clients must see one history, and a member of `etcd` never stops serving. So

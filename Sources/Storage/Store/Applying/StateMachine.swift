@@ -161,7 +161,7 @@ package final class StateMachine {
         }
         guard let outcome else { return .unreadable }
         counts.count(kind, outcome)
-        if isDoubtful(request, outcome) { doubtfulEntries.add() }
+        noteDoubt(about: request, outcome)
         if isAwaited { results.replies.append(Reply(id: request.id, outcome: outcome)) }
         return nil
     }

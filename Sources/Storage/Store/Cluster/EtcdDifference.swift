@@ -7,7 +7,7 @@ package enum EtcdDifference: UInt64, CaseIterable, Sendable {
     case keepingPut, heldRole, openEndedPermission, rootRemoval, longLease
     case nestedTransaction, wideComparison, missingOperand, leasePermission, corruptAlarm
     case learner, noPassword, leaseCheckpoint
-    case failingRange, nestedPutWithoutSpace, nestedPermission, putPermission, deletionWithoutSpace
+    case failingRange, nestedPutWithoutSpace, nestedPermission, putPermission, permissionUnderAlarm
     case twoAlarms, reversedPermission, expiryDuringAuthChange, updatedLearner
     case reversedRange, keepingDeletedKey
 
@@ -52,8 +52,12 @@ package enum EtcdDifference: UInt64, CaseIterable, Sendable {
                 [v(1)..<v(4, 44), v(5)..<v(5, 30), v(6)..<v(6, 11)],
                 "A put in a Txn needs no permission for its prev_kv or for the keys of its lease."
             )
-        case .deletionWithoutSpace:
-            (before(6), "Under the alarm NOSPACE, a deletion is applied without permission.")
+        case .permissionUnderAlarm:
+            (
+                [v(1)..<v(5, 36)],
+                "Under the alarm NOSPACE or CORRUPT, requests need no permission: any user can make itself "
+                    + "root."
+            )
         case .twoAlarms: ([v(3)..<v(6)], "Disarming one of the alarms NOSPACE and CORRUPT lifts both.")
         case .reversedPermission:
             ([v(1)..<v(4, 25), v(5)..<v(5, 8)], "A permission for an empty or reversed range is granted.")

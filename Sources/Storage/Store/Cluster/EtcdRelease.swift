@@ -1,7 +1,7 @@
 /// What is known of a release of etcd as a member beside this server (docs/protocol/peers.md).
 package struct EtcdRelease: Sendable {
-    /// For each minor version from 3.5 on, the first release with the fewest differences.
-    package static let safest = [v(5, 33), v(6, 14), v(7, 1)]
+    /// For each minor version from 3.5 on, the last release. Earlier ones have known holes.
+    package static let safest = (5...ClusterVersion.newest.minor).map { v($0).lastRelease }
 
     let version: ClusterVersion
 

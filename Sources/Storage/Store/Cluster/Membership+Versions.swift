@@ -9,13 +9,12 @@ extension ClusterVersion {
     package static let v3_6 = ClusterVersion(major: 3, minor: 6)
     package static let v3_7 = ClusterVersion(major: 3, minor: 7)
     /// The version of this program, and of a cluster that only its members have founded.
-    package static let newest = v3_7
+    package static let newest = ClusterVersion(major: 3, minor: EtcdPatches.newestMinor)
 
-    /// The last patch release of each version that a member can stand for. Clients go by the patch number:
-    /// kube-apiserver asks for the progress of watches only from 3.4.31 and 3.5.13 on.
-    fileprivate static let lastPatches = [
-        v3_1: 20, v3_2: 32, v3_3: 27, v3_4: 45, v3_5: 33, v3_6: 14, v3_7: 1,
-    ]
+    /// The last release of this minor version that is known here.
+    var lastRelease: ClusterVersion {
+        ClusterVersion(major: major, minor: minor, patch: EtcdPatches.last[minor] ?? 0)
+    }
 }
 
 /// A member stands for an etcd of the cluster's version (docs/protocol/versions.md). A leader of any kind
@@ -31,11 +30,7 @@ extension Membership {
     package var servedVersion: ClusterVersion { min(max(decidedVersion ?? .newest, .v3_1), .newest) }
 
     /// The release that this member tells clients and other members.
-    package var toldVersion: ClusterVersion {
-        var version = servedVersion
-        version.patch = ClusterVersion.lastPatches[version] ?? 0
-        return version
-    }
+    package var toldVersion: ClusterVersion { servedVersion.lastRelease }
 
     /// Whether the cluster still allows for etcd, so that an operator has something to raise.
     package var isVersionHeld: Bool { hasEtcd || servedVersion < .newest }

@@ -147,7 +147,7 @@ OTHERS = [
     new("watch foo --rev=2 -w json", "events", status=5, prints=(
         '{"Header":{"cluster_id":ID,"member_id":ID,"raft_term":N},"Events":[],"CompactRevision":4,"Canceled":true,'
         '"Created":false,"CancelReason":""}\n')),
-    new("version", "new", prints="etcdctl version: 3.7.1\nAPI version: 3.7\n"),
+    new("version", "new", prints="etcdctl version: 3.7.5\nAPI version: 3.7\n"),
     new("nosuch", "help", status=1, prints=""),
     new("membr list", "help", status=1, prints=""),
     new("member lits", "below", status=1, prints=""),
