@@ -12,7 +12,7 @@ final class DamageDrill {
     enum Step {
         case shrink, grow, shortenVolume, leaveSnapshotsOut
         case harm(Harm, isForced: Bool)
-        /// The voters all lose their last answered write.
+        /// The voters all lose their last answered write, unless a database or a snapshot has it.
         case cutEveryWAL
     }
 
@@ -29,7 +29,6 @@ final class DamageDrill {
     private let drill: Drill
     private var chance: Chance
     private var checker: LastCopyChecker
-    private var cache = SurvivingCache()
 
     init(seed: UInt64, trace: Trace) throws {
         var (scenario, chance) = (Scenario.drill, Chance(seed: seed))
@@ -37,7 +36,7 @@ final class DamageDrill {
         (scenario.walsMax, scenario.snapshotsMax) = (chance.pick([1, 1, 0]), chance.pick([1, 2]))
         scenario.flushInterval = chance.pick([20_000, 5_000_000])
         (self.chance, drill) = (chance, try Drill(.new, scenario, trace: trace))
-        checker = LastCopyChecker(drill.cluster.referee, firstKey: drill.nextKey)
+        checker = LastCopyChecker(drill.cluster.referee, firstKey: Drill.electionKey + 1)
     }
 
     private var referee: Referee { drill.cluster.referee }
@@ -46,6 +45,8 @@ final class DamageDrill {
     /// It ends early where the members rightly wait for their operator.
     func run() throws -> String? {
         defer { drill.machines.forEach(drill.kill) }
+        // Damage meets the last copy only where both have held for a while.
+        if chance.happens(300) { try [Step.shortenVolume, .leaveSnapshotsOut].forEach(take) }
         for _ in 0..<Self.stepCount {
             guard referee.violation == nil, write() else { break }
             let step = drawStep()
@@ -58,7 +59,9 @@ final class DamageDrill {
     private func drawStep() -> Step {
         let harm = Step.harm(chance.pick(Harm.allCases), isForced: chance.happens(350))
         return chance.pick([
-            .shrink, .shrink, .grow, .shortenVolume, .leaveSnapshotsOut, .cutEveryWAL, harm, harm, harm,
+            .shrink, .shrink, .grow, .shortenVolume, .leaveSnapshotsOut, .cutEveryWAL, .cutEveryWAL, harm,
+            harm,
+            harm,
         ])
     }
 
@@ -84,11 +87,22 @@ final class DamageDrill {
         case .harm(let harm, let isForced): try strike(chance.pick(serving), by: harm, isForced: isForced)
         case .cutEveryWAL:
             let members = serving
+            writeIntoWALsOnly()
             members.forEach(drill.kill)
             members.forEach(cutWAL)
             for member in members { member.launch() }
             drill.wait(seconds: 20) { !drill.leaders.isEmpty }
         }
+    }
+
+    /// Makes a write that is in the last segment of each WAL, and has had no time to get into other files.
+    private func writeIntoWALsOnly() {
+        for _ in 0..<3 {
+            guard answer(checker.drawPuts()), !serving.allSatisfy({ lastWrite(of: $0) != nil }) else { break }
+        }
+        // Then another program leads, which the cluster forgets too.
+        if chance.happens(300) { drill.passElectionOn() }
+        drill.serveSurvivors()
     }
 
     private func strike(_ member: Member, by harm: Harm, isForced: Bool) throws {
@@ -126,17 +140,24 @@ final class DamageDrill {
     /// Cuts the WAL within the record of its last write of a key. A compressed one has several writes, and a
     /// part of it would show their tags, although nothing can be read of it.
     private func cutWAL(of member: Member) {
-        let segments = member.disk.files(in: member.directory.wal).filter { $0.hasSuffix(".wal") }
-        guard let last = segments.last else { return }
-        member.disk.damage(member.directory.wal + "/" + last) { bytes in
-            guard let place = checker.tags(in: bytes).last else { return }
+        guard let (path, offset) = lastWrite(of: member) else { return }
+        member.disk.damage(path) { bytes in
             var (start, end) = (0, 0)
-            while end <= place.offset {
+            while end <= offset {
                 let size = bytes[end..<end + 7].reversed().reduce(0) { $0 << 8 | Int($1) }
                 (start, end) = (end, end + 8 + (size + 7) / 8 * 8)
             }
             bytes.removeLast(bytes.count - start - 16)
         }
+    }
+
+    /// Where the last segment of the WAL has its last write of a key, if it has one.
+    private func lastWrite(of member: Member) -> (path: String, offset: Int)? {
+        let name = member.disk.files(in: member.directory.wal).last { $0.hasSuffix(".wal") }
+        guard let path = name.map({ member.directory.wal + "/" + $0 }),
+            let bytes = try? member.disk.content(of: path)
+        else { return nil }
+        return checker.tags(in: bytes).last.map { (path, $0.offset) }
     }
 
     /// Makes so many writes that a segment is purged. Returns false if no leader takes them.
@@ -147,24 +168,24 @@ final class DamageDrill {
             } == true
         }
         serving.forEach(drill.publish)
-        for _ in 0..<3 {
-            guard let leader = drill.leaders.first, let running = leader.running else { return false }
-            let puts = checker.drawPuts()
-            let revision = running.keyspace.currentRevision + Int64(puts.count)
-            let entries = puts.map { put in
-                let id = running.ids.draw()
-                return ProposedEntry(tag: id, data: Operation.put(put).entry(id: id))
-            }
-            leader.tell(.propose(entries), in: running)
-            let isAnswered = drill.wait(seconds: 2) {
-                serving.allSatisfy { $0.running?.keyspace.currentRevision == revision }
-            }
-            guard isAnswered else { return false }
-            checker.answered(puts, through: revision)
-        }
-        if let running = drill.leaders.first?.running, let wrong = cache.resume(at: running.reader) {
-            referee.fail(wrong)
-        }
+        guard (0..<3).allSatisfy({ _ in answer(checker.drawPuts()) }) else { return false }
+        drill.serveSurvivors()
         return true
+    }
+
+    /// Returns as soon as all members that serve have applied the Puts, or false if they do not.
+    private func answer(_ puts: [Operation.Put]) -> Bool {
+        guard let leader = drill.leaders.first, let running = leader.running else { return false }
+        let revision = running.keyspace.currentRevision + Int64(puts.count)
+        let entries = puts.map { put in
+            let id = running.ids.draw()
+            return ProposedEntry(tag: id, data: Operation.put(put).entry(id: id))
+        }
+        leader.tell(.propose(entries), in: running)
+        let isAnswered = drill.wait(seconds: 2, step: 2_000) {
+            serving.allSatisfy { $0.running?.keyspace.currentRevision == revision }
+        }
+        if isAnswered { checker.answered(puts, through: revision) }
+        return isAnswered
     }
 }

@@ -15,11 +15,11 @@ extension Drill {
             .sorted { contents[$0.place].history ?? 0 > contents[$1.place].history ?? 0 }
     }
 
-    /// Returns whether the condition has come to hold.
-    @discardableResult func wait(seconds: UInt64, until holds: () -> Bool) -> Bool {
+    /// Returns whether the condition has come to hold. It is asked after each tick, or `step` microseconds.
+    @discardableResult func wait(seconds: UInt64, step: UInt64? = nil, until holds: () -> Bool) -> Bool {
         let deadline = cluster.now + seconds * 1_000_000
         while cluster.now < deadline, referee.violation == nil {
-            let next = cluster.now + cluster.scenario.tick
+            let next = cluster.now + (step ?? cluster.scenario.tick)
             // The clock goes on even if every machine is down.
             cluster.queue.add(.administratorActs, at: next)
             cluster.advance { cluster.now >= next }

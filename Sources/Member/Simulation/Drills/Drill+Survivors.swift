@@ -43,11 +43,12 @@ extension Drill {
         cluster.referee.expect(survivors.candidates.count(where: \.leads) <= 1, "two programs lead")
     }
 
-    /// The first candidate resigns, and keeps its session.
+    /// The favourite resigns, and keeps its session.
     func passElectionOn() {
         guard let leader = leaders.first else { return }
         commit(.delete(Operation.KeySpan(first: Self.electionKey), wantsPrevious: false), at: leader)
-        (survivors.candidates[0].leads, survivors.favourite) = (false, 1)
+        survivors.candidates[survivors.favourite].leads = false
+        survivors.favourite = 1 - survivors.favourite
     }
 
     private func renewSession(of place: Int, at leader: Member, _ running: Running) {
@@ -73,6 +74,6 @@ extension Drill {
         guard let running = leader.running else { return }
         let (id, last) = (running.ids.draw(), running.replica.status.last)
         leader.tell(.propose([ProposedEntry(tag: id, data: operation.entry(id: id))]), in: running)
-        wait(seconds: 1) { running.published > last }
+        wait(seconds: 1, step: 2_000) { running.published > last }
     }
 }
