@@ -18,6 +18,7 @@ from framework.faults.sectors import PAGE
 from framework.members.clusters import Cluster
 from framework.members.metrics import Metrics
 from framework.members.servers import OURS, QUICK, Server, eventually
+from framework.migration.mixed import enable_auth, token
 
 TXN = message("TxnRequest")
 COMPARES_VALUE = TXN(
@@ -97,6 +98,17 @@ def test_a_refused_txn_leaves_an_archive_that_can_be_restored(sole, tmp_path):
     revision = put(client, b"victim", b"mended")
     wait_until_archived(sole, revision)
     assert restored(tmp_path / "archive", tmp_path, "--bump-revision=0")[0] == revision
+
+
+def test_a_user_without_permission_does_not_learn_of_a_damaged_key(sole):
+    assert sole.etcdctl("user", "add", "alice:pw")[0] == 0
+    enable_auth(sole)
+    sole.stop()
+    drop_snapshots(sole)
+    flip_all(database(sole), VALUE)
+    client = sole.start().client()
+    for user, password, code in [("root", "secret", "DATA_LOSS"), ("alice", "pw", "PERMISSION_DENIED")]:
+        assert outcome(client.kv, "Txn", COMPARES_VALUE, metadata=token(sole, user, password))[1] == code
 
 
 def test_a_salvage_replays_comparisons_of_a_damaged_key_as_the_member_did(sole):

@@ -33,6 +33,8 @@ extension EngineRequests {
         if context.keyspace.mayHaveDamagedKeys,
             context.keyspace.hasDamagedValue(in: RequestReach(kind, request).needed)
         {
+            // Only a user who may use the key learns that it exists.
+            do { _ = try proposalScreen.examine(kind, request, by: asker) } catch { return GRPCStatus(error) }
             return GRPCStatus(StoreError.damagedValue)
         }
         if context.membership.expectsEtcd {

@@ -10,14 +10,17 @@ extension EngineRequests {
         case refused(GRPCStatus)
     }
 
+    var proposalScreen: ProposalScreen {
+        ProposalScreen(context.keyspace, context.lessor, context.alarms, context.auth)
+    }
+
     func screen(_ kind: InternalRaftRequest.Kind, _ request: borrowing RawSpan, by asker: AuthIdentity)
         -> Screening
     {
         let compatibility = context.compatibility
         guard compatibility.screensProposals else { return .passed([]) }
         do {
-            let found = try ProposalScreen(context.keyspace, context.lessor, context.alarms, context.auth)
-                .examine(kind, request, by: asker)
+            let found = try proposalScreen.examine(kind, request, by: asker)
             return compatibility.obstacle(to: found).map { .refused(.besideEtcd($0)) } ?? .passed(found)
         } catch {
             return .refused(GRPCStatus(error))
