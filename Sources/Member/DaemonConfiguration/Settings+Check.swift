@@ -76,7 +76,7 @@ extension Settings {
         let isOneStream = [["default"], ["stderr"], ["stdout"]].contains(logs.outputs)
         if logs.rotationEnabled && (files.count > 1 || isOneStream) {
             throw .invalid(
-                "--log-outputs requires a single file path when --log-rotate-config-json is defined")
+                "--log-outputs requires a single file path when --log-rotation-config-json is defined")
         }
     }
 

@@ -23,8 +23,9 @@ from framework.security.certificates import LOCAL, SecureServer, make
 sys.path.insert(0, str(REPOSITORY / "tools"))
 import help_text  # noqa: E402
 
-# The flags of other programs that messages name.
-FOREIGN = {"--max-time", "--latest", "--quiet", "--recursive", "--enable-v2", "--previous", "--namespace", "--unit"}
+# The flags of other programs that messages name, and one of etcd's benchmark that ours refuses.
+FOREIGN = {"--max-time", "--latest", "--quiet", "--recursive", "--enable-v2", "--previous", "--namespace", "--unit",
+           "--all", "--grep", "--ulimit", "--auto-sync-interval"}
 
 
 def sentences():

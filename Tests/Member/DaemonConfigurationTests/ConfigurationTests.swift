@@ -151,7 +151,7 @@ extension StartCommand {
         ("--cipher-suites=x", "unexpected TLS cipher suite \"x\""),
         (
             "--enable-log-rotation",
-            "--log-outputs requires a single file path when --log-rotate-config-json is defined"
+            "--log-outputs requires a single file path when --log-rotation-config-json is defined"
         ),
         (
             "--discovery=http://d/1",
