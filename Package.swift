@@ -254,8 +254,7 @@ subject(
             "Undo",
             [
                 "EtcdClient", "EtcdAPI", "Archive", "Transfer", "Journal", "Wire", "KubernetesObjects",
-                "YAML",
-                heap, protobuf,
+                "YAML", "Notation", heap, protobuf,
             ]),
         module("Doctor", ["EtcdClient", "EtcdAPI", "Telemetry", "Wire", "Notation"]),
         .target(

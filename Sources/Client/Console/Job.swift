@@ -87,7 +87,7 @@ enum Job: String {
             case .export: try await Self.export(request.body, query, client, &json)
             case .importPlan:
                 let (plan, warnings) = try await importPlan(request.body, query, client)
-                try plan.writeFields(&json, stepsMax: Self.listedKeysMax)
+                try plan.writeFields(&json, stepsMax: Self.listedKeysMax, textSizeMax: 32 << 10)
                 let parts = try await plan.fitsOneTransaction() ? [] : [UndoPlan.severalTransactionsText]
                 json.array("warnings", warnings + parts) { $0.text(nil, $1) }
             case .importKeys:

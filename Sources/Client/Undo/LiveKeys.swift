@@ -14,6 +14,9 @@ package struct LiveKeys: Sendable {
     package internal(set) var range: KeyRange
     let client: Client
     let timeout: Duration?
+    /// False for root, and for a client that names no user. The calls that would tell more are denied to
+    /// others, and each denial stands in the audit log.
+    let mayLackRights: Bool
 
     package init(_ range: KeyRange, _ configuration: Configuration) throws(EtcdError) {
         var configuration = configuration
@@ -23,6 +26,9 @@ package struct LiveKeys: Sendable {
         self.range = range
         client = try Client(configuration)
         timeout = configuration.timeout
+        mayLackRights =
+            configuration.credentials.map { $0.name != "root" }
+            ?? (configuration.token != nil || configuration.tls?.certificate != nil)
     }
 
     /// Returns the present revision and the id of the cluster. Throws if the user may not read the range.

@@ -4,6 +4,12 @@ import KubernetesObjects
 import Wire
 
 extension Step {
+    package struct Details {
+        package var old: String?
+        package var new: String?
+        package var difference: [String]?
+    }
+
     /// A longer value is shown in part.
     static let previewSize = 72
     /// So many equal bytes are shown before the first difference.
@@ -14,7 +20,7 @@ extension Step {
 
     /// The lines of YAML in which a change of a Kubernetes object shows, as `differences` marks them. It is
     /// nil for other steps, and if only hidden fields or the lease change.
-    package var objectDifference: [String]? {
+    var objectDifference: [String]? {
         guard action == .change, let old = Self.yaml(of: present), let new = Self.yaml(of: pair) else {
             return nil
         }
@@ -26,13 +32,41 @@ extension Step {
         return shown.count == lines.count ? shown : shown + ["  ... (\(lines.count) lines in all)"]
     }
 
+    /// All lines in which two texts differ. It is nil where the previews show as much, for other bytes, and
+    /// for objects of Kubernetes, which may be Secrets.
+    func textDifference(sizeMax: Int) -> [String]? {
+        let values = [present.value, pair.value]
+        guard action.writes, values.contains(where: { $0.count > Self.previewSize || $0.contains(0x0a) }),
+            values.allSatisfy({ $0.count <= sizeMax && Self.isText($0) }),
+            values.allSatisfy({ KubernetesObject(Array($0)) == nil })
+        else { return nil }
+        // The end of the last line is shown only if it is a change.
+        let showsEnd = action == .change && (present.value.last == 0x0a) != (pair.value.last == 0x0a)
+        let sides = values.map { value in
+            let lines = value.split(separator: 0x0a, omittingEmptySubsequences: false).map(Self.shown)
+            return Array(lines.dropLast(value.last ?? 0x0a == 0x0a && !showsEnd ? 1 : 0))
+        }
+        return differences(from: sides[0], to: sides[1])
+    }
+
+    static func isText(_ value: Data) -> Bool {
+        !value.contains(0) && String(validating: value, as: UTF8.self) != nil
+    }
+
+    /// A line is in quotes if some of it could not be seen.
+    private static func shown(_ line: Data) -> String {
+        let text = String(decoding: line, as: UTF8.self)
+        let isPlain = text.split(separator: "\t").allSatisfy { String($0).oneLine == $0 }
+        return isPlain && line.last ?? 0xff > 0x20 && line.first != 0x22 ? text : goQuoted(line)
+    }
+
     private static func yaml(of pair: Pair) -> [String]? {
         KubernetesObject(Array(pair.value))?.yaml(showsSecrets: false).split(separator: "\n").map(String.init)
     }
 
     /// The value that the step removes and the one that it writes, each in one line. Long values are cut
     /// around their first difference. Objects of Kubernetes are only named.
-    package var previews: (old: String?, new: String?) {
+    var previews: (old: String?, new: String?) {
         let (removes, puts) = (action == .change || action == .delete, action == .change || action == .create)
         let equalCount = zip(present.value, pair.value).prefix { $0 == $1 }.count
         let isShort = max(present.value.count, pair.value.count) <= Self.previewSize

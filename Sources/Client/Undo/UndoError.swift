@@ -26,6 +26,14 @@ package enum UndoError: Error, CustomStringConvertible {
     /// The user may not write these keys, and perhaps others.
     case denied([[UInt8]], isAll: Bool)
 
+    /// The plan of an import is not the one that was made at this revision. These keys were written since.
+    case otherPlan(Int64, changed: [[UInt8]])
+    case leased([[UInt8]])
+
+    private static func list(_ keys: [[UInt8]]) -> String {
+        keys.map { goQuoted($0) }.joined(separator: ", ")
+    }
+
     private static let onlyCreating = "; with --keep-newer, undo takes only the missing keys from it"
 
     package var description: String {
@@ -58,8 +66,17 @@ package enum UndoError: Error, CustomStringConvertible {
                 + goQuoted(key) + Self.onlyCreating
         case .changesCompacted(let revision):
             "revision \(revision) is compacted, so --only-revisions cannot tell which keys it has deleted"
+        case .otherPlan(let revision, let changed):
+            "this is not the plan of revision \(revision): "
+                + (changed.isEmpty
+                    ? "the file, the prefix, --delete or the cluster is another, or a key was deleted since"
+                    : "somebody has written \(Self.list(changed)) since")
+                + ". Nothing was changed; review the new plan"
+        case .leased(let keys):
+            "the file has keys that a program holds with a lease: \(Self.list(keys)). Nothing was changed; "
+                + "remove them from the file, or delete them first"
         case .denied(let keys, let isAll):
-            "permission denied: the user may not write \(keys.map { goQuoted($0) }.joined(separator: ", "))"
+            "permission denied: the user may not write \(Self.list(keys))"
                 + (isAll ? "" : " and perhaps more")
                 + ". Nothing was changed; use another user, or a narrower prefix"
         }

@@ -11,13 +11,13 @@ extension UndoPlan {
     private static let deniedKeysMax = 10
     /// The default of `--max-txn-ops`.
     private static let probedKeysMax = 128
+    /// A sixth of the default of `--max-request-bytes`.
+    private static let smallPlanSize = 256 << 10
 
     /// Throws if the user may not write all keys of the plan, and names the first of them. It changes
     /// nothing: a member checks the permissions for a branch of a Txn even if it does not take that branch.
     package func checkPermissions() async throws {
-        // This call succeeds only for root, or without authentication.
-        let roles: AuthRoleListResponse? = try? await keys.client.ask(.roleList, AuthRoleListRequest())
-        if roles != nil { return }
+        guard keys.mayLackRights else { return }
         var (batch, denied) = ([Step](), [[UInt8]]())
         let next = steps()
         while denied.count < Self.deniedKeysMax, var step = try next() {
@@ -34,7 +34,10 @@ extension UndoPlan {
     }
 
     /// Tells whether the cluster takes the plan as one Txn. Throws if it does not even take the largest step.
-    package func fitsOneTransaction() async throws -> Bool {
+    ///
+    /// Only a Txn that may write is held to --max-request-bytes. So a user who `mayOnlyRead` is spared that
+    /// trial, and a denial in the audit log, unless the plan is large.
+    package func fitsOneTransaction(mayOnlyRead: Bool = false) async throws -> Bool {
         var (all, size, largest) = ([Step](), 0, nil as Step?)
         let next = steps()
         while var step = try next() {
@@ -47,11 +50,16 @@ extension UndoPlan {
         func isRefused(_ steps: [Step]) async -> Bool {
             // It has the size of the real Txn, but no Put, which near the quota would raise the alarm
             // NOSPACE.
-            var (request, padding) = (trial(of: steps[...]), RequestOp())
+            var request = trial(of: steps[...])
             request.success = steps.map(\.read)
-            request.success[0].requestDeleteRange.key = steps[0].pair.key
-            padding.requestRange.key = Data(count: steps.reduce(1) { $0 + $1.pair.value.count })
-            request.failure = [padding]
+            if !mayOnlyRead || size > Self.smallPlanSize {
+                request.success[0].requestDeleteRange.key = steps[0].pair.key
+            }
+            // The guard is of a key of the plan, because any other might be denied. No key has this value.
+            (request.compare[0].target, request.compare[0].result) = (.value, .equal)
+            request.compare[0].value =
+                Data((0..<16).map { _ in UInt8.random(in: 0...255) })
+                + Data(count: steps.reduce(0) { $0 + $1.pair.value.count })
             do throws(EtcdError) { _ = try await keys.client.ask(.txn, request) as TxnResponse } catch {
                 return error.isOfTooManyOperations || error.isOfTooLargeRequest
             }

@@ -14,7 +14,11 @@ package struct UndoPlan {
     private let spool = Spool()
     private var counts: [Step.Action: Int] = [:]
     /// The number of keys that need no step.
-    package private(set) var sameCount = 0
+    package internal(set) var sameCount = 0
+    /// Nil for an undo.
+    package internal(set) var review: ImportReview?
+    /// Whether the values that an import deletes are shown. Only the store has them, and they may be secrets.
+    package var showsSecrets = false
 
     /// `seen` is the `seenRevision` of an earlier plan, to make the same one again. Nil takes the present.
     ///
@@ -41,35 +45,9 @@ package struct UndoPlan {
         if !present.contains(where: past.peerURLs.contains) { throw UndoError.otherMembers(past.peerURLs) }
     }
 
-    /// Makes the plan of an import into `prefix`, whose range `keys` must be. Keys that the file lacks are
-    /// deleted only if `deletes` is true. `progress` gets the number of keys that were compared.
-    package init(
-        _ keys: LiveKeys, importing file: inout KeyFile, below prefix: [UInt8], deletes: Bool,
-        seen: Int64? = nil, progress: (UInt64) -> Void = { _ in }
-    ) async throws {
-        let (wanted, bounds) = try file.keys(below: prefix)
-        var keys = keys
-        // A small file then costs little in a large prefix, and needs no right to all of it.
-        if !deletes, let (first, last) = bounds {
-            keys.range =
-                first == last ? .key(Bytes(first)) : .range(from: Bytes(first), to: Bytes(last + [0]))
-        }
-        let newest = try await keys.header().revision
-        (self.keys, toRevision, seenRevision) = (keys, nil, min(seen ?? newest, newest))
-        var both = try await PairJoin(wanted, PageCursor(keys, at: seenRevision, whenCompacted: .outdated))
-        var compared: UInt64 = 0
-        while let (wanted, present, pair) = try await both.next() {
-            compared += 1
-            progress(compared)
-            if wanted == nil, !deletes { continue }
-            guard wanted?.value != present?.value else {
-                sameCount += 1
-                continue
-            }
-            var action = present.map { UndoScope().action(for: $0, existed: wanted != nil) } ?? .create
-            if action.writes, let wanted, wanted.lease != 0 { action = .leaseGone }
-            try add(action, key: pair.key, old: wanted ?? Pair(), new: present ?? Pair())
-        }
+    /// A plan without steps, which an import fills.
+    init(importingInto keys: LiveKeys, seen: Int64) {
+        (self.keys, toRevision, seenRevision) = (keys, nil, seen)
     }
 
     /// Returns whether both have a key with the same value of the same revision.
@@ -109,7 +87,7 @@ package struct UndoPlan {
     }
 
     /// A step takes two records of the spool: its `pair` and its `present`.
-    private mutating func add(_ action: Step.Action, key: Data, old: Pair, new: Pair) throws {
+    mutating func add(_ action: Step.Action, key: Data, old: Pair, new: Pair) throws {
         var (pair, present) = (old, new)
         (pair.key, pair.modRevision, present.key) = (key, new.modRevision, Data())
         if !action.writes { (pair.value, present.value) = (Data(), Data()) }
@@ -150,8 +128,17 @@ package struct UndoPlan {
         return writer.outcome
     }
 
+    /// What is shown of the values of a step: lines as `differences` marks them, or else one for each value.
+    /// An import has all changed lines of texts up to `textSizeMax` bytes.
+    package func details(of step: Step, textSizeMax: Int = .max) -> Step.Details {
+        if review != nil, step.action == .delete, !showsSecrets { return Step.Details() }
+        let (old, new) = step.previews
+        let ofText = review == nil ? nil : step.textDifference(sizeMax: textSizeMax)
+        return Step.Details(old: old, new: new, difference: step.objectDifference ?? ofText)
+    }
+
     /// Lists up to `stepsMax` steps for each action.
-    package func writeFields(_ json: inout JSONWriter, stepsMax: Int) throws {
+    package func writeFields(_ json: inout JSONWriter, stepsMax: Int, textSizeMax: Int = .max) throws {
         if let toRevision { json.number("toRevision", toRevision) } else { json.number("same", sameCount) }
         json.number("seenRevision", seenRevision)
         for action in Step.Action.allCases { json.number("\(action)", count(of: action)) }
@@ -173,10 +160,10 @@ package struct UndoPlan {
                 json.text("action", "\(step.action)")
                 json.base64("key", step.key)
                 if step.lease != 0 { json.text("lease", hexText(step.lease)) }
-                let previews = step.previews
-                json.text("oldPreview", omitEmpty: previews.old ?? "")
-                json.text("newPreview", omitEmpty: previews.new ?? "")
-                json.text("difference", omitEmpty: step.objectDifference?.joined(separator: "\n") ?? "")
+                let details = details(of: step, textSizeMax: textSizeMax)
+                json.text("oldPreview", omitEmpty: details.old ?? "")
+                json.text("newPreview", omitEmpty: details.new ?? "")
+                json.text("difference", omitEmpty: details.difference?.joined(separator: "\n") ?? "")
             }
         }
         if let failure { throw failure }

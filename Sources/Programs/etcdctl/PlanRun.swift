@@ -44,9 +44,13 @@ struct PlanRun {
         return Int(invocation[limit])
     }
 
+    private var canAsk: Bool { isatty(0) == 1 && printer.output.isTerminal }
+
+    /// False if the plan will only be shown.
+    var mayWrite: Bool { canAsk || isAgreed }
+
     func isConfirmed(_ plan: UndoPlan) async throws -> Bool {
-        let canAsk = isatty(0) == 1 && printer.output.isTerminal
-        if canAsk || isAgreed { try await plan.checkPermissions() }
+        if mayWrite { try await plan.checkPermissions() }
         if isAgreed { return true }
         if canAsk {
             let deletions = plan.count(of: .delete)
@@ -84,14 +88,25 @@ struct PlanRun {
 
     /// Returns the command that takes the same keys to a revision.
     func command(to revision: Int64, _ scope: UndoScope, _ etcdctl: SuggestedCommand) -> String {
-        let text = String(validating: key, as: UTF8.self).flatMap { $0.oneLine == $0 ? $0.shellWord : nil }
-        let word = text ?? "$'\(key.map { "\\x" + hexByte($0) }.joined())'"
         let flags = [
             isPrefix ? "--prefix" : nil, "--to-revision \(revision)",
             scope.revisions.map { "--only-revisions \($0)" }, scope.keepsNewer ? "--keep-newer" : nil,
             scope.includesLeased ? "--include-leased" : nil,
         ].compactMap(\.self).joined(separator: " ")
-        return key.first == UInt8(ascii: "-")
-            ? "\(etcdctl("undo \(flags)")) -- \(word)" : etcdctl("undo \(word) \(flags)")
+        return etcdctl("undo", [key], flags)
+    }
+}
+
+extension SuggestedCommand {
+    /// The command with arguments of any bytes.
+    func callAsFunction(_ name: String, _ arguments: [[UInt8]], _ flags: String) -> String {
+        let words = arguments.map { bytes in
+            let text = String(validating: bytes, as: UTF8.self).flatMap {
+                $0.oneLine == $0 ? $0.shellWord : nil
+            }
+            return text ?? "$'\(bytes.map { "\\x" + hexByte($0) }.joined())'"
+        }.joined(separator: " ")
+        return arguments.contains { $0.first == UInt8(ascii: "-") && $0.count > 1 }
+            ? "\(self("\(name) \(flags)")) -- \(words)" : self("\(name) \(words) \(flags)")
     }
 }

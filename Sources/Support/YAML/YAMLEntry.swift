@@ -25,13 +25,24 @@ package enum YAMLEntry {
             let starts = stride(from: 0, to: encoded.count, by: base64Columns)
             return ("!!binary |", starts.map { encoded[$0...].prefix(base64Columns) })
         }
-        guard value.contains(0x0a), value[0] > 0x20, !text.unicodeScalars.contains(where: needsEscape) else {
-            return (word(text), [])
-        }
+        guard value.contains(0x0a) else { return (word(text), []) }
         let isEnded = value.last == 0x0a
         let lines = value.dropLast(isEnded ? 1 : 0).split(separator: 0x0a, omittingEmptySubsequences: false)
         let endsInSpace = lines.last?.isEmpty == true || lines.contains { ($0.last ?? 0xff) <= 0x20 }
-        return endsInSpace ? (word(text), []) : (isEnded ? "|" : "|-", lines)
+        if value[0] > 0x20, !endsInSpace, !text.unicodeScalars.contains(where: needsEscape) {
+            return (isEnded ? "|" : "|-", lines)
+        }
+        return lines.count == 1 ? (word(text), []) : (#""\"#, quoted(lines, isEnded: isEnded))
+    }
+
+    /// The lines of a text in double quotes, one for each. A backslash ends them, so that a reader adds
+    /// nothing, and another one keeps it from taking a space for indentation.
+    private static func quoted(_ lines: [ArraySlice<UInt8>], isEnded: Bool) -> [ArraySlice<UInt8>] {
+        lines.enumerated().map { place, line in
+            let end = place < lines.count - 1 ? #"\n\"# : isEnded ? #"\n""# : #"""#
+            let text = escaped(String(decoding: line, as: UTF8.self))
+            return ArraySlice(((line.first == 0x20 ? "\\" : "") + text + end).utf8)
+        }
     }
 
     /// Returns nil for bytes that are no UTF-8, or have control characters other than tabs and line ends.
@@ -40,18 +51,30 @@ package enum YAMLEntry {
             ? nil : String(validating: bytes, as: UTF8.self)
     }
 
-    private static func word(_ bytes: [UInt8]) -> String {
+    /// Returns the bytes in one line, such as an item of a list.
+    package static func word(_ bytes: [UInt8]) -> String {
         text(bytes).map(word) ?? "!!binary " + Base64.text(bytes)
     }
 
     private static func word(_ text: String) -> String {
         if isPlain(text) { return text }
-        let isEscaped = text.unicodeScalars.contains { $0.value < 0x20 || needsEscape($0) }
+        if text.unicodeScalars.contains(where: { $0.value < 0x20 || needsEscape($0) }) {
+            return "\"\(escaped(text))\""
+        }
+        var quoted = String.UnicodeScalarView()
+        for scalar in text.unicodeScalars {
+            if scalar == "'" { quoted.append(scalar) }
+            quoted.append(scalar)
+        }
+        return "'\(String(quoted))'"
+    }
+
+    /// The text as it stands between double quotes.
+    private static func escaped(_ text: String) -> String {
         var quoted = String.UnicodeScalarView()
         for scalar in text.unicodeScalars {
             switch scalar {
-            case "'" where !isEscaped: quoted += "''".unicodeScalars
-            case "\"" where isEscaped, "\\" where isEscaped: quoted += ["\\", scalar]
+            case "\"", "\\": quoted += ["\\", scalar]
             case "\n": quoted += "\\n".unicodeScalars
             case "\r": quoted += "\\r".unicodeScalars
             case "\t": quoted += "\\t".unicodeScalars
@@ -59,7 +82,7 @@ package enum YAMLEntry {
             default: quoted.append(scalar)
             }
         }
-        return isEscaped ? "\"\(String(quoted))\"" : "'\(String(quoted))'"
+        return String(quoted)
     }
 
     private static func isPlain(_ text: String) -> Bool {

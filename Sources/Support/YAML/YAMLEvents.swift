@@ -1,5 +1,4 @@
 import CYAML
-import Glibc
 import Invariants
 import Wire
 
@@ -19,6 +18,10 @@ package struct YAMLEvent {
 
     package var kind: Kind
     package var line: Int
+    /// Behind its last character. Columns count Unicode scalars from 0.
+    package var end = (line: 0, column: 0)
+
+    package init(_ kind: Kind, line: Int) { (self.kind, self.line) = (kind, line) }
 
     package func failure(_ reason: String) -> YAMLFailure { YAMLFailure(line: line, reason: reason) }
 }
@@ -31,6 +34,10 @@ package struct YAMLScalar: Equatable {
     /// As resolved by libyaml: `tag:yaml.org,2002:int` for `!!int`.
     package var tag: String?
     package var line: Int
+
+    package init(text: String, isPlain: Bool, tag: String? = nil, line: Int) {
+        (self.text, self.isPlain, self.tag, self.line) = (text, isPlain, tag, line)
+    }
 
     /// Returns the bytes of the text, or those that it stands for if it has the tag `!!binary`.
     package func bytes() throws(YAMLFailure) -> [UInt8] {
@@ -53,42 +60,49 @@ package struct YAMLFailure: Error, Equatable {
 }
 
 /// libyaml's parser over UTF-8, or UTF-16 with a byte order mark. Owns the C parser, which points into
-/// itself, and the file or the copy of the text that it reads.
+/// itself and to this object.
 @safe package final class YAMLEvents {
     private let parser = UnsafeMutablePointer<yaml_parser_t>.allocate(capacity: 1)
-    private var text: UnsafeMutableBufferPointer<UInt8>?
-    private var file: UnsafeMutablePointer<FILE>?
+    private let nextPortion: () throws(YAMLFailure) -> [UInt8]
+    private var portion: ArraySlice<UInt8> = []
+    private var readFailure: YAMLFailure?
 
-    private init() {
+    /// `nextPortion` gives the text piece by piece, and no bytes at its end.
+    package init(nextPortion: @escaping () throws(YAMLFailure) -> [UInt8]) {
+        self.nextPortion = nextPortion
         let initialized = unsafe yaml_parser_initialize(parser)
         invariant(initialized == 1, "libyaml cannot start to read, because there is no memory.")
+        unsafe yaml_parser_set_input(
+            parser,
+            { object, buffer, size, count in
+                guard let object = unsafe object else { return 0 }
+                let events = unsafe Unmanaged<YAMLEvents>.fromOpaque(object).takeUnretainedValue()
+                guard let bytes = events.take(size) else { return 0 }
+                _ = unsafe UnsafeMutableBufferPointer(start: buffer, count: size).update(
+                    fromContentsOf: bytes)
+                unsafe count?.pointee = bytes.count
+                return 1
+            }, Unmanaged.passUnretained(self).toOpaque())
     }
 
     package convenience init(_ bytes: some Collection<UInt8>) {
-        self.init()
-        // Never empty: libyaml wants an address.
-        unsafe text = .allocate(capacity: bytes.count + 1)
-        _ = unsafe text?.initialize(from: bytes)
-        unsafe yaml_parser_set_input_string(parser, text?.baseAddress, bytes.count)
-    }
-
-    /// Reads a file in portions, or standard input if `path` is nil.
-    package convenience init(path: String?) throws(YAMLFailure) {
-        self.init()
-        unsafe file = path.map { unsafe fopen($0, "re") } ?? fdopen(dup(0), "r")
-        if unsafe file == nil { throw YAMLFailure(reason: unsafe String(cString: strerror(errno))) }
-        unsafe yaml_parser_set_input_file(parser, file)
+        var rest: [UInt8]? = Array(bytes)
+        self.init { rest.take() ?? [] }
     }
 
     deinit {
         unsafe yaml_parser_delete(parser)
         unsafe parser.deallocate()
-        unsafe text?.deallocate()
-        if let file = unsafe file { unsafe fclose(file) }
     }
 
-    /// The number of bytes that have been read.
-    package var offset: Int { unsafe parser.pointee.offset }
+    private func take(_ countMax: Int) -> ArraySlice<UInt8>? {
+        do { if portion.isEmpty { portion = try nextPortion()[...] } } catch {
+            readFailure = error
+            return nil
+        }
+        defer { portion = portion.dropFirst(countMax) }
+        return portion.prefix(countMax)
+    }
 
     /// The line up to which the bytes were characters. It is that of a failure which names none.
     package var decodedLine: Int {
@@ -103,13 +117,13 @@ package struct YAMLFailure: Error, Equatable {
         guard unsafe yaml_parser_parse(parser, &event) == 1 else { throw failure() }
         defer { unsafe yaml_event_delete(&event) }
         let line = unsafe Int(event.start_mark.line) + 1
-        return YAMLEvent(kind: unsafe Self.kind(of: event, line), line: line)
+        var read = YAMLEvent(unsafe Self.kind(of: event, line), line: line)
+        read.end = unsafe (Int(event.end_mark.line) + 1, Int(event.end_mark.column))
+        return read
     }
 
     private func failure() -> YAMLFailure {
-        if let file = unsafe file, unsafe ferror(file) != 0 {
-            return YAMLFailure(reason: unsafe String(cString: strerror(errno)))
-        }
+        if let readFailure { return readFailure }
         let reason = unsafe parser.pointee.problem.map { unsafe String(cString: $0) } ?? "out of memory"
         // The part of libyaml that decodes characters counts bytes instead of lines.
         guard unsafe parser.pointee.error != YAML_READER_ERROR else { return YAMLFailure(reason: reason) }

@@ -1,5 +1,6 @@
 """`etcdctl export`, `diff` and `import`, on our server and on etcd."""
 
+import base64
 import codecs
 import json
 import os
@@ -30,7 +31,9 @@ keys:
       listen 80;
     }
   switch: 'on'
-  windows: "a\\r\\nb "
+  windows: "\\
+    a\\r\\n\\
+    b "
 ...
 """
 PAIRS = {
@@ -84,10 +87,26 @@ def test_any_bytes_come_back_also_by_another_reader_of_yaml(store, saved):
     assert values(store) == pairs
 
 
+@pytest.mark.parametrize("end", [b"\r\n", b" \n", b"\t\n"])
+def test_each_line_of_a_value_is_one_line_of_the_file(store, end):
+    def exported(middle):
+        store.put(b"/app/text", b"".join(b"  line %d" % each + end for each in [*range(100), middle, *range(99)]))
+        return store.run("export", "/app/")[0].splitlines()
+
+    before, after = exported(1), exported(2)
+    assert len(before) == len(after) == 204 and sum(a != b for a, b in zip(before, after)) == 1
+
+
+CAPTURED = ("Script started on 2027-01-09 10:00:00+00:00\n\x1b[?2004h[ann@host ~]$ etcdctl export /app/\n\x1b[?2004l\r"
+            "Password: \n%sleft out 1 key with a lease\n\x1b[?2004h[ann@host ~]$ exit\n")
+
+
 @pytest.mark.parametrize("content", [
+    (CAPTURED % FILE).replace("\n", "\r\r\n").encode(),
     FILE.replace("\n", "\r\n").encode(), codecs.BOM_UTF8 + FILE.encode(), FILE.encode("utf-16"),
     ("# reviewed\n---\n" + FILE.replace("'0777': '1.10'", "0777: 1.10").replace("'on'", "on  # sic")
-     .replace("empty: ''", "empty:").removesuffix("\n...\n")).encode()], ids=["crlf", "bom", "utf-16", "typed"])
+     .replace("empty: ''", "empty:").removesuffix("\n...\n")).encode()],
+    ids=["captured", "crlf", "bom", "utf-16", "typed"])
 def test_a_file_as_people_save_it_gives_the_same_keys(store, saved, content):
     assert "wrote 9 keys in 1 transaction\n" in store.run("import", saved(content), "--yes")[0]
     assert values(store) == PAIRS
@@ -97,7 +116,19 @@ def test_a_file_as_people_save_it_gives_the_same_keys(store, saved, content):
     ("keys:\n  a: 1\n  b: 2\n  'a': 3\n", 'line 4: the key "a" is also in line 2'),
     ("keys:\n\ta: 1\n", "line 2: found character that cannot start any token; look for a tab"),
     ("keys:\n  a: 1\n   b: 2\n", "line 3: "),
-    ("keys:\n  a: 1\n<<<<<<< HEAD\n  b: 2\n=======\n", "line "),
+    ("keys:\n  a: 1\n<<<<<<< HEAD\n  b: 2\n=======\n", "line 3: git has left a merge conflict"),
+    ("<<<<<<< HEAD\nprefix: /app/\n", "line 1: git has left a merge conflict"),
+    ('{"keys": {\n<<<<<<< HEAD\n', "line 2: git has left a merge conflict"),
+    ("keys:\n  a: 1\n  color: #ff0000\n  b: 2\n", "line 3: # begins a comment"),
+    ("keys:\n  'ä #b': pass #word\r\n", "line 2: # begins a comment"),
+    ("keys:\n  a: 1\n...\n  b: 2\n", "line 4: this stands behind the line `...`"),
+    ("prefix=/other/\nkeys:\n  a: 1\n", "this is no file of etcdctl export"),
+    ("ignore: [a]\nkeys:\n  a: 1\n", 'line 3: `ignore:` names the key "a" too'),
+    ("ignore:\n  - */password\nkeys:\n", "line 2: "),
+    ('{"keys": {"a": "1",\n"b": "2"', "line 2: the JSON ends too early"),
+    ('{"keys": {"a": "1"}}\n,"b": "2"}}', "line 2: this stands behind the end of the JSON"),
+    ('{"keys": {"a": "\\ud83d"}}', "line 1: a string is no Unicode text"),
+    ('{"header": {"revision": 2}, "count": 1}', "--count-only"),
     ("keys:\n  a: 1\n  db:\n    host: x\n", "line 4: a value is a list or a map"),
     ("keys:\n  a: 1\n  password: &x\n", "line 3: a text that begins with &, * or ! has to be in quotes"),
     ("keys:\n  a: 1\nb: 2\n", 'line 3: "b" is no field'),
@@ -114,9 +145,9 @@ def test_an_import_deletes_only_when_asked_spares_leases_and_can_be_undone(store
         store.put(b"/app/" + key, b"old")
     for key in b"lock", b"registration":
         store.put(b"/app/" + key, b"old", store.lease())
-    before, text = values(store), "prefix: /staging/\nkeys:\n  same: old\n  changed: new\n  added: new\n  lock: new\n"
+    before, text = values(store), "prefix: /staging/\nkeys:\n  same: old\n  changed: new\n  added: new\n"
     plan, said = store.run("import", saved(text), "/app/")
-    assert plan.endswith("1 to create, 1 to change, 0 to delete, 1 to keep, 1 unchanged\n") and "--yes" in said
+    assert plan.endswith("1 to create, 1 to change, 0 to delete, 1 unchanged\n") and "--yes" in said
     assert "may be cut off" in said and "cut off" not in store.run("import", saved(text + "...\n"), "/app/")[1]
     assert "may be cut off" in store.run("import", saved(text), "/app/", "--delete", "--yes", status=1)[1]
     assert values(store) == before
@@ -166,6 +197,93 @@ def test_the_json_of_get_and_of_the_earlier_console_is_read(store, saved):
     assert values(store) == {b"a": b"1", b"b": b"2"}
 
 
+def test_an_export_is_read_as_a_terminal_has_shown_it(store, saved):
+    for key, value in PAIRS.items():
+        store.put(b"/app/" + key, value)
+    store.put(b"/app/lock", b"", store.lease())
+    shown = Terminal(*store.tool, "export", "/app/").finish()[1]
+    store.delete()
+    store.run("import", saved(shown), "--delete", "--yes")
+    assert values(store) == PAIRS
+
+
+def consul(start="", **more):
+    return [{"key": start + key.decode(), "flags": 0, "value": base64.b64encode(value).decode(), **more}
+            for key, value in PAIRS.items()]
+
+
+def of_get(store, *flags):
+    for key, value in PAIRS.items():
+        store.put(b"/app/" + key, value)
+    text = store.server.etcdctl("get", "/app/", "--prefix", "-wjson", *flags)[1]
+    store.delete()
+    return text
+
+
+JSON_FORMS = {
+    "consul": lambda _: json.dumps(consul(), indent="\t") + "\n",
+    "consul, in place": lambda _: json.dumps(consul("/app/", namespace="default"), indent="\t").encode("utf-16"),
+    "consul's HTTP API": lambda _: json.dumps(
+        [{"LockIndex": 0, "Key": each["key"], "Flags": 0, "Value": each["value"] or None} for each in consul()]),
+    "get": of_get,
+    "get --hex": lambda store: of_get(store, "--hex", "--order=DESCEND"),
+    "get through jq": lambda store: codecs.BOM_UTF8 + json.dumps(json.loads(of_get(store)), indent=2).encode(),
+    "get, captured": lambda store: CAPTURED.replace("\n", "\r\n") % ('{"level":"warn","attempt":0}\n' + of_get(store)),
+    "several gets": lambda store: "".join(
+        json.dumps({"header": {}, "kvs": [each], "count": 1}) + "\n" for each in json.loads(of_get(store))["kvs"])
+    + '{"header":{"revision":3}}\n',
+}
+
+
+@pytest.mark.parametrize("form", JSON_FORMS)
+def test_json_is_read_in_each_form_that_its_programs_print(store, saved, form):
+    file = saved(JSON_FORMS[form](store))
+    store.put(b"/app/extra")
+    store.run("import", file, "/app/", "--delete", "--yes")
+    assert values(store) == PAIRS
+
+
+def test_json_is_not_taken_for_yaml(store, saved):
+    """The long value crosses several portions of the reader."""
+    keys = {"emoji": "🙂\u2028\x7f/", "k" * 2000: "é" * 200_000, "tab\t": ""}
+    store.run("import", saved(json.dumps({"prefix": "/app/", "keys": {**keys, "port": 80}}, indent="\t")), "--yes")
+    assert values(store) == {key.encode(): value.encode() for key, value in {**keys, "port": "80"}.items()}
+    assert "flags" in store.run("import", saved(json.dumps(consul(flags=42))), "/app/")[1]
+
+
+@pytest.mark.parametrize(("head", "words", "error"), [
+    ("prefix: /staging/\n", ["/app"], "ends with a slash"), ("prefix: /staging\n", ["/app/"], "ends with a slash"),
+    ("prefix: /staging/\n", [""], "ends with a slash"), ("", ["/app"], "does not end with a slash"),
+    ("prefix: /staging\n", ["/app", "--delete"], "--delete needs a prefix that ends"),
+    ("", ["", "--delete"], "--delete needs a prefix"), ("", ["--delete"], "--delete needs a prefix"),
+    ("prefix: /app\n", ["FILE"], "import takes one file"), ("", ["FILE", "FILE"], "import takes one file")])
+def test_a_prefix_that_looks_like_a_slip_is_refused(store, saved, head, words, error):
+    revision = store.put(b"/app/old")
+    file = saved(head + "keys:\n  db/host: x\n...\n")
+    words = [file if each == "FILE" else each for each in words]
+    assert error in store.run("import", file, *words, "--yes", status=128)[1]
+    assert store.read().header.revision == revision
+
+
+@pytest.mark.parametrize("value", ["old", "new"])
+def test_a_key_of_the_file_that_has_a_lease_fails_the_import(store, saved, value):
+    store.put(b"/app/lock", b"old", store.lease())
+    for flags in [], ["--yes"]:
+        error = store.run("import", saved(f"keys:\n  a: 1\n  lock: {value}\n"), "/app/", *flags, status=1)[1]
+        assert 'with a lease: "/app/lock"' in error and values(store) == {b"lock": b"old"}
+
+
+def test_a_plan_shows_every_changed_line_and_all_of_a_long_one(store, saved):
+    lines = [f"line {each};" for each in range(300)]
+    store.put(b"/app/long", b"a" + b"-" * 200 + b"a")
+    store.put(b"/app/text", "\n".join(lines).encode())
+    lines[1], lines[250] = "first ", "ssl_verify_client off;"
+    keys = {"long": "b" + "-" * 200 + "b", "text": "\n".join(lines), "new": "\n".join(lines)}
+    plan = store.run("import", saved(json.dumps({"keys": keys})), "/app/")[0].splitlines()
+    assert plan.count("    + ssl_verify_client off;") == plan.count('    + "first "') == 2
+    assert "    - line 250;" in plan and f"    + {keys['long']}" in plan and "      line 100;" not in plan
+
+
 def test_diff_compares_files_prefixes_revisions_and_clusters(store, saved):
     file = saved(FILE)
     store.run("import", file, "--yes")
@@ -178,7 +296,7 @@ def test_diff_compares_files_prefixes_revisions_and_clusters(store, saved):
              "- switch: 'on'"]
     changed = saved(store.run("export", "/app/")[0], "changed.yaml")
     for words in (file, "etcd:/app/"), (file, changed), ("etcd:/app/", f"--rev={revision}"):
-        assert store.run("diff", *words, status=1)[0].splitlines()[2:] == lines
+        assert store.run("diff", *words, "--show-secrets", status=1)[0].splitlines()[2:] == lines
     with started(OURS) as other:
         other.run("import", changed, "/production/", "--yes")
         elsewhere = f"--other-endpoints={other.server.endpoint}"

@@ -12,6 +12,9 @@ package final class KeySet: PairCursor {
         package let old: [UInt8]?
         package let new: [UInt8]?
 
+        /// The line of a key that only one side has, without its value.
+        package var lineOfKey: String { "\(old == nil ? "+" : "-") \(YAMLEntry.word(key)): # not shown" }
+
         /// The lines in which the two files would differ. The first one has the key.
         package var lines: [String] {
             let sides = [old, new].map { $0.map { YAMLEntry.lines(key: key, value: $0) } ?? [] }
@@ -28,6 +31,8 @@ package final class KeySet: PairCursor {
 
     /// The numbers of keys that were given, and that were left out, so far.
     package private(set) var counts = (given: 0, leased: 0)
+    /// These keys are passed over, and not counted.
+    package var ignored = IgnoredKeys()
     private let pairs: any PairCursor
 
     /// `keys` must be a range within `prefix`.
@@ -43,12 +48,14 @@ package final class KeySet: PairCursor {
     }
 
     /// The lines of a file before its keys.
-    package static func fileStart(prefix: [UInt8]) -> String {
-        YAMLEntry.lines(key: Array("prefix".utf8), value: prefix).joined(separator: "\n") + "\nkeys:\n"
+    package static func fileStart(prefix: [UInt8], ignored: IgnoredKeys = IgnoredKeys()) -> String {
+        let items = ignored.patterns.map { "  - \(YAMLEntry.word($0))\n" }.joined()
+        return "prefix: \(YAMLEntry.word(prefix))\n" + (items.isEmpty ? "" : "ignore:\n" + items) + "keys:\n"
     }
 
     func next() async throws -> Pair? {
         while let pair = try await pairs.next() {
+            if ignored.contains(pair.key) { continue }
             if pair.lease != 0 {
                 counts.leased += 1
                 continue

@@ -1,5 +1,4 @@
 import EtcdClient
-import FoundationEssentials
 import Terminal
 import Undo
 import Wire
@@ -18,14 +17,16 @@ extension Etcdctl {
         long: """
             Prints how the keys of the second side differ from those of the first. A side is a file of etcdctl
             export (- is standard input), or etcd:PREFIX. Keys are compared without their prefix, and those
-            with a lease are left out.
+            with a lease, or that a file ignores, are left out. Beside a file, the value of a key that only
+            the store has is not printed.
 
             A file alone is compared with the prefix that it names. A prefix alone is compared with itself, at
             --rev or at --other-endpoints. The exit status is 0 if nothing differs, 1 if something does, and 2
             for an error.
             """,
         group: .kv, isAddition: true,
-        flags: [DiffFlags.otherEndpoints, DiffFlags.otherRevision, DiffFlags.revision], failureStatus: 2
+        flags: [DiffFlags.otherEndpoints, DiffFlags.otherRevision, DiffFlags.revision, showStoredValues],
+        failureStatus: 2
     ) { invocation in
         var invocation = invocation
         let (configuration, printer) = try await invocation.prepareForTextOrJSON()
@@ -38,7 +39,8 @@ extension Etcdctl {
             guard let difference else { return }
             if !differs, printer.format == .simple { printer.line("--- \(old.title)\n+++ \(new.title)") }
             differs = true
-            printer.print(difference)
+            let isStored = difference.new == nil && old.mayHide || difference.old == nil && new.mayHide
+            printer.print(difference, hidesValue: isStored && !invocation[showStoredValues])
         }
         printer.output.flush()
         bar.finish()
@@ -48,7 +50,8 @@ extension Etcdctl {
 
 /// An argument of `diff`.
 private enum Side {
-    typealias Opened = (keys: KeySet, title: String)
+    /// `mayHide` is true for a prefix beside a file.
+    typealias Opened = (keys: KeySet, title: String, mayHide: Bool)
 
     private static let scheme = Array("etcd:".utf8)
 
@@ -61,9 +64,9 @@ private enum Side {
             return
         }
         let path = String(decoding: argument, as: UTF8.self)
-        var isFolder = false
-        guard path == "-" || FileManager.default.fileExists(atPath: path, isDirectory: &isFolder) && !isFolder
-        else { throw Exit.badArguments("there is no file \(path); for a prefix, write etcd:\(path)".oneLine) }
+        guard path == "-" || isFile(path) else {
+            throw Exit.badArguments("there is no file \(path); for a prefix, write etcd:\(path)".oneLine)
+        }
         self = .file(try KeyFile(showingProgress: path), path: path)
     }
 
@@ -100,29 +103,37 @@ private enum Side {
             other.endpoints = invocation[DiffFlags.otherEndpoints].texts
         }
         let revision = invocation[liveCount == 2 ? DiffFlags.otherRevision : DiffFlags.revision]
-        return (
-            try await sides[0].open(beside: sides[1], at: invocation[DiffFlags.revision], configuration),
-            try await sides[1].open(beside: sides[0], at: revision, other)
-        )
+        let old = try await sides[0].open(beside: sides[1], at: invocation[DiffFlags.revision], configuration)
+        let new = try await sides[1].open(beside: sides[0], at: revision, other)
+        for case .file(let file, _) in sides {
+            old.keys.ignored.add(file.ignored)
+            new.keys.ignored.add(file.ignored)
+        }
+        return (old, new)
     }
 
     private func open(beside other: Side, at revision: TypedRevision, _ configuration: Configuration)
         async throws -> Opened
     {
         switch self {
-        case .file(var file, let path): return (try KeySet(&file, below: other.prefix ?? []), path.oneLine)
+        case .file(var file, let path):
+            return (try KeySet(&file, below: other.prefix ?? []), path.oneLine, false)
         case .prefix(let prefix):
             let (keys, revision, _) = try await KeySet.live(prefix, at: revision, configuration)
-            return (keys, "etcd:\(String(decoding: prefix, as: UTF8.self)) (revision \(revision))".oneLine)
+            let title = "etcd:\(String(decoding: prefix, as: UTF8.self)) (revision \(revision))"
+            return (keys, title.oneLine, !other.isLive)
         }
     }
 }
 
 extension Printer {
-    fileprivate func print(_ difference: KeySet.Difference) {
-        guard format == .json else { return line(difference.lines.joined(separator: "\n")) }
+    fileprivate func print(_ difference: KeySet.Difference, hidesValue: Bool) {
+        guard format == .json else {
+            return line(hidesValue ? difference.lineOfKey : difference.lines.joined(separator: "\n"))
+        }
         output.jsonLine { json in
             json.base64("key", difference.key)
+            if hidesValue { return json.text("hidden", difference.old == nil ? "new" : "old") }
             if let old = difference.old { json.base64("old", old) }
             if let new = difference.new { json.base64("new", new) }
         }

@@ -11,6 +11,10 @@ extension Etcdctl {
         "rev", TypedRevision(), "revision to export (0: the present one)")
     private static let deleteOthers = Flag(
         "delete", false, "also delete the keys of the prefix that the file lacks")
+    private static let model = Flag("like", [UInt8](), "take the prefix and the ignored keys from this file")
+    private static let reviewedPlan = Flag("plan", [UInt8](), "fail unless it is the plan with this id")
+    static let showStoredValues = Flag(
+        "show-secrets", false, "also print the values of keys that the file lacks")
 
     static let export = Command(
         use: "export [options] <prefix>", short: "Prints the keys of a prefix as a file for git",
@@ -18,18 +22,21 @@ extension Etcdctl {
             Prints the keys of a prefix at one revision as YAML: sorted, with text as text and other bytes in
             base64. Keys with a lease are left out. etcdctl diff and etcdctl import read the file.
             """,
-        group: .kv, isAddition: true, flags: [exportedRevision]
+        group: .kv, isAddition: true, flags: [model, exportedRevision]
     ) { invocation in
         var invocation = invocation
-        try invocation.expect(1, "export needs one prefix; '' means all keys")
+        let like = invocation.isGiven(model) ? try KeyFile(showingProgress: invocation.text(model)) : nil
+        guard invocation.arguments.count <= 1, let prefix = invocation.arguments.first ?? like?.prefix else {
+            throw Exit.badArguments("export needs one prefix; '' means all keys")
+        }
         let (configuration, printer) = try await invocation.prepare()
         guard printer.format == .simple else { throw Printer.unsupported(printer.format) }
-        let prefix = invocation.arguments[0]
         let (keys, _, count) = try await KeySet.live(prefix, at: invocation[exportedRevision], configuration)
+        keys.ignored = like?.ignored ?? IgnoredKeys()
         let bar = ProgressBar("exporting", total: count, unit: .things, isQuiet: printer.output.isTerminal)
         // Nothing is printed until the revision has proved to be readable.
         var entry = try await keys.nextEntry()
-        printer.text(KeySet.fileStart(prefix: prefix))
+        printer.text(KeySet.fileStart(prefix: prefix, ignored: keys.ignored))
         while let text = entry?.text {
             printer.text(text)
             bar.update(UInt64(keys.counts.given + keys.counts.leased))
@@ -45,25 +52,59 @@ extension Etcdctl {
     static let importKeys = Command(
         use: "import [options] <file> [prefix]", short: "Writes the keys of a file, after showing the plan",
         long: """
-            Prints which keys have to be created and changed to be as in a file of etcdctl export (- is
-            standard input), below the given prefix or else below the one that the file names. It writes that
-            plan with --yes, or after a question on a terminal, in one transaction if that fits.
+            Prints which keys have to be created and changed to be as in a file (- is standard input), below
+            the given prefix or else below the one that the file names. The file is of etcdctl export, etcdctl
+            get -w json or consul kv export. The plan is written with --yes, or after a question on a
+            terminal, in one transaction if that fits.
 
-            It stops if somebody changes one of these keys meanwhile. Keys with a lease are left alone.
+            A plan that is only shown names the command that writes exactly it, or fails. An import also stops
+            if somebody changes one of its keys meanwhile, and if one of them has a lease.
             """,
-        group: .kv, isAddition: true, flags: [deleteOthers, PlanRun.limit, PlanRun.yes]
+        group: .kv, isAddition: true,
+        flags: [deleteOthers, PlanRun.limit, reviewedPlan, showStoredValues, PlanRun.yes]
     ) { invocation in
         var invocation = invocation
-        guard (1...2).contains(invocation.arguments.count) else {
-            throw Exit.badArguments("import needs a file, and perhaps the prefix below which its keys go")
-        }
         let (limit, deletes) = (try PlanRun.limit(of: invocation), invocation[deleteOthers])
+        let reviewed = PlanID(parsing: invocation.text(reviewedPlan))
+        if invocation.isGiven(reviewedPlan), reviewed == nil {
+            throw Exit.badArguments("--plan takes what an earlier import has printed; copy its whole command")
+        }
         let etcdctl = SuggestedCommand(invocation)
+        var (file, prefix) = try fileToImport(invocation)
         let (configuration, printer) = try await invocation.prepareForTextOrJSON()
-        var file = try KeyFile(showingProgress: invocation.text(0))
+        let run = PlanRun(invocation, etcdctl, printer, key: prefix, isPrefix: true)
+        let bar = ProgressBar("comparing", total: 0, unit: .things, isQuiet: false)
+        var plan = try await UndoPlan(
+            LiveKeys(.prefix(Bytes(prefix)), configuration), importing: &file, below: prefix,
+            deletes: deletes, reviewed: reviewed, progress: bar.update)
+        bar.finish()
+        plan.showsSecrets = invocation[showStoredValues]
+        let command = plan.review.map {
+            etcdctl("import", invocation.arguments, (deletes ? "--delete " : "") + "--plan \($0.id) --yes")
+        }
+        try printer.print(plan, at: nil, limit: limit, command: invocation[PlanRun.yes] ? nil : command)
+        try plan.review?.check()
+        guard plan.writeCount > 0 else { return report("there is nothing to write") }
+        for text in try plan.warnings(about: file) { report("warning: \(text)") }
+        if try await !plan.fitsOneTransaction(mayOnlyRead: !run.mayWrite) {
+            report("warning: \(UndoPlan.severalTransactionsText)")
+        }
+        if try await run.isConfirmed(plan) { try await run.write(plan, rest: "import the file again") }
+    }
+
+    /// The file, and the prefix below which its keys go.
+    private static func fileToImport(_ invocation: Invocation) throws -> (KeyFile, [UInt8]) {
+        let (count, deletes) = (invocation.arguments.count, invocation[deleteOthers])
+        guard (1...2).contains(count), count == 1 || !isFile(invocation.text(1)) else {
+            throw Exit.badArguments("import takes one file, and perhaps the prefix below which its keys go")
+        }
+        let file = try KeyFile(showingProgress: invocation.text(0))
+        if count == 2, let objection = file.objection(to: invocation.arguments[1], deletes: deletes) {
+            throw Exit.badArguments(objection + ". Nothing was changed")
+        }
         let named = invocation.arguments.dropFirst().first ?? file.prefix
-        if deletes, named == nil {
-            throw Exit.badArguments("--delete needs a prefix, and the file names none")
+        if deletes, named?.isEmpty != false, file.prefix != [] {
+            throw Exit.badArguments("--delete needs a prefix; for all keys, the file has to say prefix: ''")
         }
         if deletes, !file.isComplete {
             throw Exit(
@@ -71,25 +112,13 @@ extension Etcdctl {
                 "the file may be cut off, so --delete is refused. If it is complete, end it with a line `...`"
             )
         }
-        let prefix = named ?? []
-        if let own = file.prefix, !own.isEmpty, !prefix.isEmpty, (own.last == 0x2f) != (prefix.last == 0x2f) {
-            report(
-                "warning: only one of the prefixes \(goQuoted(own)) and \(goQuoted(prefix)) ends with a slash"
-            )
-        }
-        let run = PlanRun(invocation, etcdctl, printer, key: prefix, isPrefix: true)
-        let bar = ProgressBar("comparing", total: 0, unit: .things, isQuiet: false)
-        let plan = try await UndoPlan(
-            LiveKeys(.prefix(Bytes(prefix)), configuration), importing: &file, below: prefix,
-            deletes: deletes,
-            progress: bar.update)
-        bar.finish()
-        try printer.print(plan, at: nil, limit: limit)
-        guard plan.writeCount > 0 else { return report("there is nothing to write") }
-        for text in try plan.warnings(about: file) { report("warning: \(text)") }
-        if try await !plan.fitsOneTransaction() { report("warning: \(UndoPlan.severalTransactionsText)") }
-        if try await run.isConfirmed(plan) { try await run.write(plan, rest: "import the file again") }
+        return (file, named ?? [])
     }
+}
+
+func isFile(_ path: String) -> Bool {
+    var isFolder = false
+    return FileManager.default.fileExists(atPath: path, isDirectory: &isFolder) && !isFolder
 }
 
 extension KeySet {

@@ -5,13 +5,15 @@ import Undo
 import Wire
 
 extension Printer {
-    /// Lists up to `limit` keys for each action, or all if that is 0. JSON always has all of them.
-    func print(_ plan: UndoPlan, at time: Timestamp?, limit: Int) throws {
+    /// Lists up to `limit` keys for each action, or all if that is 0. JSON always has all of them. `command`
+    /// writes exactly this plan.
+    func print(_ plan: UndoPlan, at time: Timestamp?, limit: Int, command: String? = nil) throws {
         defer { output.flush() }
         if format == .json {
             var json = JSONWriter(.encodingJSON) { [output] in output.write($0) }
             json.beginObject()
             json.text("time", omitEmpty: time?.description ?? "")
+            json.text("apply", omitEmpty: command ?? "")
             try plan.writeFields(&json, stepsMax: .max)
             json.endObject()
             return output.write(json.bytes + [0x0a])
@@ -23,12 +25,13 @@ extension Printer {
             if !step.action.writes { spared[step.verb, default: 0] += 1 }
             if limit == 0 || counts[step.action, default: 0] <= limit {
                 line(text(of: step, isImport: plan.toRevision == nil))
-                for detail in details(of: step) { line("    " + detail) }
+                for detail in lines(of: plan.details(of: step)) { line("    " + detail) }
             } else {
                 unlisted += 1
             }
         }
         if unlisted > 0 { line("and \(unlisted) more; --limit=0 lists all") }
+        if let command { line("to apply exactly this plan: \(command)") }
         var parts = [Step.Action.create, .change, .delete].map { "\(plan.count(of: $0)) to \($0)" }
         parts += spared.sorted { $0.key < $1.key }.map { "\($0.value) to \($0.key)" }
         guard let toRevision = plan.toRevision else {
@@ -55,10 +58,9 @@ extension Printer {
         if let wayBack { line("to undo this: \(wayBack)") }
     }
 
-    private func details(of step: Step) -> [String] {
-        if let difference = step.objectDifference { return difference }
-        let (old, new) = step.previews
-        return [old.map { "- " + $0 }, new.map { "+ " + $0 }].compactMap(\.self)
+    private func lines(of details: Step.Details) -> [String] {
+        details.difference
+            ?? [details.old.map { "- " + $0 }, details.new.map { "+ " + $0 }].compactMap(\.self)
     }
 
     private func text(of step: Step, isImport: Bool) -> String {
