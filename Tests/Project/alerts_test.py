@@ -92,3 +92,25 @@ def test_each_trouble_fires_its_alert_and_no_other_in_prometheus(tmp_path):
     } for alerts, series in TROUBLES]
     (tmp_path / "test.yml").write_text(json.dumps({"rule_files": [f"{REPOSITORY}/conf/alerts.yml"], "tests": tests}))
     subprocess.run(["promtool", "test", "rules", tmp_path / "test.yml"], check=True)
+
+
+def test_the_alert_for_backups_fires_when_they_stop_and_not_where_none_was_made(tmp_path):
+    def backups(*hours):
+        """One value for every five minutes of three days."""
+        return " ".join(str(max([0, *(3600 * each for each in hours if each <= step / 12)])) for step in range(864))
+
+    hourly, daily = backups(*range(1, 31)), backups(1, 25)
+    cases = [("0x864", 60, False), (hourly, 32, False), (hourly, 33, True), (hourly, 50, True), (hourly, 70, True),
+             (daily, 50, False), (daily, 52, True)]
+    tests = [{
+        "interval": "5m",
+        "input_series": [
+            {"series": f'etcd_server_last_backup_timestamp_seconds{{job="etcd",instance="{name}"}}', "values": values}
+            for name, values in [("a", series), ("b", "0x864")]],
+        "promql_expr_test": [{
+            "expr": 'count(ALERTS{alertname="EtcdBackup",alertstate="firing"})', "eval_time": f"{hour}h",
+            "exp_samples": [{"labels": "{}", "value": 1}] * fires}],
+    } for series, hour, fires in cases]
+    rules = {"rule_files": [f"{REPOSITORY}/conf/alerts.yml"], "evaluation_interval": "5m", "tests": tests}
+    (tmp_path / "test.yml").write_text(json.dumps(rules))
+    subprocess.run(["promtool", "test", "rules", tmp_path / "test.yml"], check=True)

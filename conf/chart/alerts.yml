@@ -149,6 +149,17 @@ groups:
         annotations:
           summary: "the copy of the archive of {{ $labels.instance }} is missing or 20 minutes behind"
           runbook_url: file:///usr/share/doc/swift-etcd/docs/operating/offsite.md#when-the-copy-fails
+      # The second part is for backups that came every hour or two.
+      - alert: EtcdBackup
+        expr: >
+          time() - max by (job) (etcd_server_last_backup_timestamp_seconds{job=~".*etcd.*"} > 0) > 26 * 3600
+          or time() - max by (job) (etcd_server_last_backup_timestamp_seconds{job=~".*etcd.*"} > 0) > 9000
+          and max by (job) (changes(etcd_server_last_backup_timestamp_seconds[2d])) > 18
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "the backups of {{ $labels.job }} have stopped"
+          runbook_url: file:///usr/share/doc/swift-etcd/docs/operating/backup.md#back-up-every-hour
       - alert: EtcdSpace
         expr: >
           etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"}

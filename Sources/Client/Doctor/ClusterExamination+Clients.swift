@@ -1,5 +1,6 @@
 import EtcdAPI
 import FoundationEssentials
+import Telemetry
 
 /// What the clients do wrong, or will suffer. A client may be connected to each member, and is named once.
 extension ClusterExamination {
@@ -7,8 +8,32 @@ extension ClusterExamination {
     private static let keylessMax: (ofOne: Int64, ofAll: Int64) = (1000, 10_000)
     /// Further clients with the same trouble are only counted.
     private static let namedMax = 3
+    /// A client whose handshake has failed less often may have given up.
+    private static let triesMin: Int64 = 3
 
-    func clients() -> [Finding] { troubledConnections() + leakedLeases() }
+    func clients() -> [Finding] { lockedOut() + troubledConnections() + leakedLeases() }
+
+    /// A certificate that is refused again and again is one that worked before, mostly. The other causes are
+    /// also those of scanners and of a person's first try.
+    private func lockedOut() -> [Finding] {
+        let byCause = Dictionary(grouping: members.flatMap(\.usage.failedHandshakes), by: \.cause)
+        return byCause.sorted { $0.key < $1.key }.compactMap { name, rows in
+            let tries = Dictionary(rows.map { ($0.host, $0.count) }, uniquingKeysWith: +)
+            let hosts = tries.filter { $0.value >= Self.triesMin }.sorted {
+                ($1.value, $0.key) < ($0.value, $1.key)
+            }
+            guard let cause = FailedHandshakes.Cause(rawValue: name), let remedy = cause.remedy,
+                !hosts.isEmpty
+            else { return nil }
+            let more = hosts.count > Self.namedMax ? " and \(hosts.count - Self.namedMax) more" : ""
+            let text =
+                "has locked out clients at \(hosts.prefix(Self.namedMax).map(\.key).joined(separator: ", "))"
+                + "\(more) within the last 3 minutes: \(rows[0].error)"
+            let next = etcdctl("top --once --cluster") + "  # \(remedy); see docs/operating/tls.md"
+            let isOfCertificate = cause == .clientCertificate || cause == .memberCertificate
+            return isOfCertificate ? .problem(nil, text, next: next) : .warning(nil, text, next: next)
+        }
+    }
 
     private func troubledConnections() -> [Finding] {
         var callers: [String: [CallerRow]] = [:]
@@ -43,5 +68,19 @@ extension ClusterExamination {
                 next: etcdctl("top --once --cluster")
                     + "  # the client has to reuse its leases, or revoke them")
         ]
+    }
+}
+
+extension FailedHandshakes.Cause {
+    /// Nil for what load balancers do to check a port.
+    fileprivate var remedy: String? {
+        switch self {
+        case .clientCertificate: "give them a certificate that the members accept, and restart them"
+        case .memberCertificate: "give them the authority of the members, and restart them"
+        case .noCertificate: "give them a certificate"
+        case .scheme: "give them the scheme of the client URLs"
+        case .negotiation: "compare their versions and ciphers of TLS with those of the members"
+        case .unfinished: nil
+        }
     }
 }

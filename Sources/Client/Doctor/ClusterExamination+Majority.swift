@@ -12,13 +12,28 @@ extension ClusterExamination {
     /// Without a majority every member has something to complain of. That is one finding, with its cause.
     func availability() -> [Finding] {
         let absent = members.compactMap { each in
-            transfer(to: each) ?? each.absence(etcdctl).map { explained($0, about: each) }
+            transfer(to: each) ?? misaddressed(each)
+                ?? each.absence(etcdctl).map { explained($0, about: each) }
         }
         if let outage = stalemate() ?? lostMajority() { return [outage] + absent }
         let unheard = silent.filter { transfer(to: $0) == nil }.map { explained($0.silence, about: $0) }
         let missing = unheard + absent + disconnected()
         if let outage = standstill() { return [outage] + missing }
         return margin(missing) + members.compactMap(ailment) + unprotected()
+    }
+
+    /// No start helps a member that was added with `http://` to a cluster that speaks TLS.
+    private func misaddressed(_ added: Examination) -> Finding? {
+        let others = members.filter(\.hasStarted).flatMap(\.member.peerUrls)
+        guard !added.hasStarted, !others.isEmpty, others.allSatisfy({ $0.hasPrefix("https://") }),
+            added.member.peerUrls.allSatisfy({ $0.hasPrefix("http://") })
+        else { return nil }
+        let urls = added.member.peerUrls.map { "https" + $0.dropFirst(4) }.joined(separator: ",")
+        return .problem(
+            added.name,
+            "was added with a peer URL without TLS, which the other members have, and has never started",
+            next: etcdctl("member update \(String(added.member.id, radix: 16)) --peer-urls=\(urls.shellWord)")
+                + "  # then start it")
     }
 
     /// With three voters, a damaged member heals from the others.
@@ -113,21 +128,26 @@ extension ClusterExamination {
     /// What keeps a running member from serving while the cluster works.
     private func ailment(of member: Examination) -> Finding? {
         let log = member.supervisor.log(of: member.name)
+        // These answer, but count for no majority.
+        let idle = voters.filter { $0.isDiskStalled || $0.isCutOff || $0.hasLeader == false }
+        let isLastSpare =
+            roster == .members && idle.contains { $0.member.id == member.member.id }
+            && available - idle.count <= needed
+        let margin = isLastSpare ? ". The cluster cannot lose another member" : ""
         if member.isCutOff, let other = leader ?? members.first(where: { $0.member.id != member.member.id }) {
             let url = (other.member.peerUrls.first ?? "PEER_URL") + "/version"
             return .problem(
-                member.name, "is cut off from the other members, so it knows of no leader",
+                member.name, "is cut off from the other members, so it knows of no leader\(margin)",
                 next: "curl --max-time 5 \(url.shellWord)  # on the machine of \(member.name); open the peer "
                     + "port in both directions, in its firewall and in the network")
         }
-        if member.hasLeader == false { return .problem(member.name, "knows of no leader", next: log) }
+        if member.hasLeader == false {
+            return .problem(member.name, "knows of no leader\(margin)", next: log)
+        }
         // Every member is unhealthy during an alarm, and a proxy while authentication is on.
         guard case .unwell(let reason) = member.health, !member.isHealing, roster != .proxies,
             !isRaised(.nospace), !isRaised(.corrupt)
         else { return nil }
-        let stalled = voters.count(where: \.isDiskStalled)
-        let isLastSpare = roster == .members && member.isDiskStalled && available - stalled <= needed
-        let margin = isLastSpare ? ". The cluster cannot lose another member" : ""
         return .problem(member.name, "says that it is not healthy: \(reason)\(margin)", next: log)
     }
 }

@@ -25,6 +25,9 @@ struct ClusterExamination: Sendable {
     var alarms: [AlarmMember] = []
     /// Whether a read that needs a majority got an answer.
     var hasRead = false
+    /// Whether that read needed neither a user nor a certificate. A try without them would be a denial in
+    /// the audit log, or a failed handshake.
+    var isOpenToAll = false
     /// Why such a read got none.
     var readFailure: String?
     /// The hash of the keys of each member at one revision, by the member's name.
@@ -78,7 +81,7 @@ struct ClusterExamination: Sendable {
     /// The surroundings of this program say something only about members on the same machine.
     private mutating func findSupervisors(_ configuration: Configuration) {
         let hosts = configuration.endpoints.compactMap { try? Endpoint($0).host }
-        let areLocal = hosts.allSatisfy { $0 == "localhost" || $0 == "::1" || $0.hasPrefix("127.") }
+        let areLocal = hosts.allSatisfy(Self.isLocal)
         supervisor = pages.lazy.compactMap(\.supervisor).first ?? (areLocal ? .local : .systemd)
         for place in members.indices {
             members[place].supervisor = members[place].metrics.supervisor ?? supervisor
@@ -142,6 +145,10 @@ struct ClusterExamination: Sendable {
         do throws(EtcdError) {
             _ = try await client.get("health")
             hasRead = true
+            let hasNoUser = configuration.credentials == nil && configuration.token == nil
+            isOpenToAll =
+                configuration.tls?.certificate == nil
+                && (hasNoUser || member.metrics.value("etcd_debugging_auth_revision") == 1)
         } catch {
             // A refusal of the user says nothing about the cluster. The alarm CORRUPT has its own finding.
             if Obstacle(error).isSilence, error.code != .dataLoss { return readFailure = error.cause }

@@ -6,13 +6,15 @@ import Wire
 package struct DoctorReport: Sendable {
     let cluster: ClusterExamination
     let findings: [Finding]
+    /// It has no effect on `isHealthy`.
+    let checklist: [Finding]
 
     /// Asks every member. With `comparesData` each of them reads its whole database for a hash.
     package init(
         examining configuration: Configuration, _ etcdctl: SuggestedCommand, comparesData: Bool
     ) async throws(EtcdError) {
         cluster = try await ClusterExamination.make(configuration, etcdctl, comparesData: comparesData)
-        findings = cluster.findings
+        (findings, checklist) = (cluster.findings, cluster.checklist)
     }
 
     /// Whether every member could be asked, and nothing is wrong now.
@@ -20,7 +22,7 @@ package struct DoctorReport: Sendable {
 
     package var columns: [String] { ["SEVERITY", "MEMBER", "FINDING", "NEXT COMMAND"] }
     package var rows: [[String]] {
-        findings.map { [$0.severity.rawValue, $0.member ?? "", $0.text, $0.next] }
+        (findings + checklist).map { [$0.severity.rawValue, $0.member ?? "", $0.text, $0.next] }
             + cluster.unasked.map { ["unknown", "", $0.text, $0.next] }
     }
 
@@ -37,7 +39,7 @@ package struct DoctorReport: Sendable {
             guard let client = member.busiestClient else { continue }
             lines.append("\(member.name) is busy with \(client.text): \(client.load) of a processor")
         }
-        for finding in findings {
+        for finding in findings + checklist {
             lines.append("")
             lines.append("\(finding.severity.rawValue): \(finding.member ?? "the cluster") \(finding.text)")
             lines.append("  next: \(finding.next)")
@@ -54,6 +56,8 @@ package struct DoctorReport: Sendable {
         if problems == 0, !cluster.isConclusive { return "no verdict: not every member could be asked" }
         return (findings.isEmpty ? "nothing is wrong" : counts)
             + (cluster.unasked.isEmpty ? "" : " in what could be asked")
+            + (checklist.isEmpty
+                ? "" : "; it lacks \(counted(checklist.count, "point")) of docs/operating/production.md")
     }
 
     package func writeFields(_ json: inout JSONWriter) {
@@ -69,6 +73,7 @@ package struct DoctorReport: Sendable {
                 json.flag(
                     "leader", member.status.map { $0.leader == member.member.id } ?? false)
                 json.text("version", omitEmpty: member.status?.version ?? "")
+                json.text("release", omitEmpty: member.metrics.release ?? "")
                 json.number("revision", omitEmpty: member.status?.header.revision ?? 0)
                 json.number("dbSize", omitEmpty: member.status?.dbSize ?? 0)
                 json.number("dbSizeInUse", omitEmpty: member.status?.dbSizeInUse ?? 0)
@@ -80,12 +85,14 @@ package struct DoctorReport: Sendable {
             }
         }
         json.number("comparedRevision", omitEmpty: cluster.hashRevision)
-        json.array("findings", findings) { json, finding in
-            json.object { json in
-                json.text("severity", finding.severity.rawValue)
-                json.text("member", omitEmpty: finding.member ?? "")
-                json.text("text", finding.text)
-                json.text("next", finding.next)
+        for (name, list) in [("findings", findings), ("checklist", checklist)] {
+            json.array(name, list) { json, finding in
+                json.object { json in
+                    json.text("severity", finding.severity.rawValue)
+                    json.text("member", omitEmpty: finding.member ?? "")
+                    json.text("text", finding.text)
+                    json.text("next", finding.next)
+                }
             }
         }
         json.array("unasked", cluster.unasked) { json, question in

@@ -7,6 +7,8 @@ struct Finding: Sendable {
         case problem
         /// It will be, or makes the next failure worse.
         case warning
+        /// The checklist for production asks for it.
+        case missing
     }
 
     let severity: Severity
@@ -18,6 +20,10 @@ struct Finding: Sendable {
 
     static func problem(_ member: String?, _ text: String, next: String) -> Finding {
         Finding(severity: .problem, member: member, text: text.oneLine, next: next.oneLine)
+    }
+
+    static func missing(_ text: String, next: String) -> Finding {
+        Finding(severity: .missing, member: nil, text: text.oneLine, next: next.oneLine)
     }
 
     static func warning(_ member: String?, _ text: String, next: String) -> Finding {

@@ -7,12 +7,16 @@ package struct LeaseHolders: Sendable {
     package private(set) var rows: [Int64: HolderRow] = [:]
     /// The members that did not tell, each with the reason.
     package private(set) var failures: [(endpoint: String, error: EtcdError)] = []
+    /// The seconds that have at least passed since `revision`, by the member that has known it longest.
+    package private(set) var revisionAge = 0.0
 
-    package init(of leases: [Int64], _ configuration: Configuration) async throws(EtcdError) {
+    package init(of leases: [Int64], since revision: Int64 = 0, _ configuration: Configuration)
+        async throws(EtcdError)
+    {
         let list: MemberListResponse = try await Client(configuration).ask(.memberList, MemberListRequest())
         let listed = list.members.compactMap(\.clientUrls.first)
         var request = ClientsRequest()
-        request.holdersOf = leases
+        (request.holdersOf, request.ageOf) = (leases, revision)
         let asked = request
         // Behind a forwarded port only the given endpoints answer.
         let endpoints = listed + configuration.endpoints.filter { !listed.contains($0) }
@@ -24,6 +28,7 @@ package struct LeaseHolders: Sendable {
             switch result {
             case .failure(let error): if listed.contains(endpoint) { failures.append((endpoint, error)) }
             case .success(let response):
+                revisionAge = max(revisionAge, response.revisionAge)
                 for row in response.holders where row.secondsAgo < rows[row.lease]?.secondsAgo ?? .infinity {
                     rows[row.lease] = row
                 }

@@ -40,6 +40,8 @@ package struct Metrics: Sendable {
 /// What the page of a member tells of its place in the cluster.
 extension Metrics {
     var memberID: UInt64? { ids("etcd_server_id", by: "server_id").first }
+    /// That of swift-etcd; nil for etcd.
+    var release: String? { values("etcd_server_release", by: "release").first?.label }
     var isHealing: Bool { value("etcd_server_is_healing") == 1 }
     /// Nil if the page does not tell, or the member is healing and so takes no part yet.
     var hasLeader: Bool? { isHealing ? nil : value("etcd_server_has_leader").map { $0 == 1 } }

@@ -238,7 +238,7 @@ import Wire
     /// handshake, or nil if it would not. `host` is the name by which a client calls.
     package func refusal(by other: TLSCredentials, host: String? = nil) -> TLSError? {
         guard other.verifiesPeer else { return nil }
-        guard let own else { return .library("client didn't provide a certificate") }
+        guard let own else { return .noCertificate }
         defer { ERR_clear_error() }
         do throws(Rejection) {
             var presented: [Certificate] = []

@@ -21,6 +21,7 @@ package enum TLSError: Error, Equatable, CustomStringConvertible {
 
     /// No trusted certificate has the name of the issuer.
     package static let unknownAuthority = untrusted("certificate signed by unknown authority")
+    package static let noCertificate = library("client didn't provide a certificate")
     /// The certificate has none of the names in `TLSSettings.names`.
     package static let nameNotAllowed = refused("client certificate authentication failed")
 
@@ -42,8 +43,7 @@ package enum TLSError: Error, Equatable, CustomStringConvertible {
         let code = ERR_peek_error()
         let reason = ERR_GET_REASON(code)
         switch reason {
-        case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
-            return .library("client didn't provide a certificate")
+        case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE: return .noCertificate
         case SSL_R_UNSUPPORTED_PROTOCOL: return .library("client offered only unsupported versions")
         case SSL_R_NO_APPLICATION_PROTOCOL:
             return .library("client requested unsupported application protocols")

@@ -154,6 +154,7 @@ extension LoopServices {
         kv.tick()
         auth.tick()
         expiry?.tick()
+        if index == 0 { context.revisionAges?.note(context.keyspace.currentRevision, at: context.leaseTime) }
         leases.tick(loop: index)
         watches.tick()
         requests.unread.count(in: requests.scheduler) {

@@ -5,6 +5,7 @@ import Net
 import Raft
 import Scheduling
 import Store
+import Telemetry
 
 /// The limits and intervals the calls go by; from the configuration.
 package struct ServicesLimits: Sendable {
@@ -83,6 +84,10 @@ package struct ServicesContext: Sendable {
     package var trace: (@Sendable (EndedCallReport) -> Void)?
     /// --audit-log.
     package var audit: AuditTrail?
+    package var failedHandshakes: FailedHandshakes?
+    package var revisionAges: RevisionAges?
+    /// Told when the last byte of a backup is on its way to the client.
+    package var backedUp: @Sendable () -> Void = {}
     let sortRoom: SortRoom
     let longKeyRoom = LongKeyRoom()
 

@@ -16,6 +16,7 @@ package struct ServerMetrics: Sendable {
     package let network: NetworkMetrics
     package let grpc: GRPCMetrics
     package let web: WebMetrics
+    package let handshakes: FailedHandshakes
 
     /// - Parameters:
     ///   - methods: what clients can call.
@@ -34,6 +35,7 @@ package struct ServerMetrics: Sendable {
         network = NetworkMetrics(registry)
         grpc = GRPCMetrics(registry, methods: methods, extensive: extensive)
         web = WebMetrics(registry)
+        handshakes = FailedHandshakes(registry)
         ProcessMetrics.register(in: registry)
         ForeignMetrics.register(in: registry)
     }
@@ -67,6 +69,7 @@ package struct MemberMetrics: Sendable {
     package let certificateSeconds: Labelled<Gauge>
     package let openPeerPort: Labelled<Gauge>
     package let failedLogins: Counter
+    package let lastBackup: Gauge
     package let quotaBytes: Gauge
     package let authRevision: ComputedGauge
     package let learnerPromoteSuccesses: Counter
@@ -85,6 +88,9 @@ package struct MemberMetrics: Sendable {
         openPeerPort = r.gauges(
             "etcd_server_peer_port_open", "1 while an application can pass for a member.", "reason")
         failedLogins = r.counter("etcd_server_failed_logins_total", "Logins with a wrong name or password.")
+        lastBackup = r.gauge(
+            "etcd_server_last_backup_timestamp_seconds",
+            "When this member last sent a whole backup, also before its start; 0 if it never has.")
         certificateDays = r.gauges(
             "etcd_server_certificate_expiry_days", "Days until the certificates in a file expire.", "file")
         certificateSeconds = r.gauges(

@@ -39,7 +39,7 @@ def test_a_user_logs_in_sees_the_cluster_and_logs_out(page, guarded):
     log_in(page, "root", "wrong")
     expect(page.get_by_role("alert")).to_contain_text("invalid user ID or password")
     log_in(page, "root")
-    expect(region(page, "Members")).to_contain_text(re.compile(r"m1Leader.*3\.\d+\.\d+.*of 2\.1 GB"))
+    expect(region(page, "Members")).to_contain_text(re.compile(r"m1Leaderswift-etcd [\d.]+ as 3\.\d+\.\d+.*of 2\.1 GB"))
     expect(region(page, "Findings")).to_contain_text("The cluster has one member")
     expect(region(page, "Heaviest clients")).to_contain_text("root user")
     latency = region(page, "Latency")
@@ -170,12 +170,15 @@ def test_markup_and_arbitrary_bytes_stay_text_and_survive_an_edit(page, store):
 
 def test_leases_show_their_keys_and_queues_who_holds_and_who_waits(page, store):
     first, second = (store.enqueue("/lock") for _ in range(2))
-    for candidate in ("anna", "bert"):
+    for candidate in ("anna", "bert.scheduler-7d9c6b5f4-x2k8q_0b9a4c1e-52f7-4e0a-9d36-8f1b2c3d4e5f"):
         store.enqueue("/election", candidate)
+    page.set_viewport_size({"width": 1280, "height": 900})
     visit(page, store, "leases")
     expect(region(page, "Leases")).to_contain_text(f"/lock/{first:x}")
     expect(region(page, "Lock")).to_contain_text(re.compile(f"Holds{first:x}.*Waits{second:x}"))
     expect(region(page, "Election")).to_contain_text(re.compile("Leads.*anna.*Waits.*bert"))
+    assert region(page, "Election").evaluate(
+        "card => card.querySelector('table').getBoundingClientRect().right <= card.getBoundingClientRect().right")
     store.call("lease/revoke", ID=first)
     expect(region(page, "Lock")).to_contain_text(f"Holds{second:x}")
 

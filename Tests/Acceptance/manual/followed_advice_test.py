@@ -21,7 +21,7 @@ from framework.members.servers import OURS, QUICK, REAL, REPOSITORY, Server, eve
 from framework.security.certificates import LOCAL, SecureServer, make
 
 sys.path.insert(0, str(REPOSITORY / "tools"))
-import help_text  # noqa: E402
+import help_text
 
 # The flags of other programs that messages name, and one of etcd's benchmark that ours refuses.
 FOREIGN = {"--max-time", "--latest", "--quiet", "--recursive", "--enable-v2", "--previous", "--namespace", "--unit",
@@ -81,7 +81,8 @@ def test_a_directory_without_its_wal_is_saved_in_both_ways(stopped, tmp_path):
     (stopped.data / "d/member/wal").rename(tmp_path / "log")
     error = run("etcdutl", "snapshot", "restore", stopped.data / "d", "--data-dir", tmp_path / "a")[2]
     assert "give it to `etcdutl snapshot export`" in error
-    assert run("etcdutl", "snapshot", "export", "--wal-dir", tmp_path / "log", stopped.data / "d", tmp_path / "b")[0] == 0
+    export = ("snapshot", "export", "--wal-dir", tmp_path / "log", stopped.data / "d", tmp_path / "b")
+    assert run("etcdutl", *export)[0] == 0
     database = re.search(r"name the database: (\S+)", error)[1]
     assert run("etcdutl", "snapshot", "restore", database, "--data-dir", tmp_path / "c")[0] == 0
     stopped.flags.append(f"--data-dir={tmp_path}/c")

@@ -8,14 +8,9 @@ import pytest
 
 from framework.security.certificates import Secure, flags
 from framework.members.clusters import Cluster, Member
-from framework.commands.pages import on, section, walk
+from framework.commands.pages import FROM_LOOPBACK, certificate_commands, on, section, walk
 from framework.host.rights import needs_namespaces
 from framework.members.servers import REPOSITORY
-
-
-def certificate_commands():
-    text = (REPOSITORY / "docs/operating/tls.md").read_text().split("## Make the certificates")[1].split("\n## ")[0]
-    return "".join(re.findall(r"^```sh\n(.*?)^```", text, re.M | re.S))
 
 
 class GuidedMember(Secure, Member):
@@ -66,11 +61,9 @@ def test_the_page_makes_the_certificates_of_a_cluster_that_serves(tmp_path):
 @pytest.mark.slow
 def test_a_running_cluster_gets_tls_and_takes_writes_after_every_step():
     copy = on("on every machine", "install -D -o etcd -t /etc/etcd/pki $(hostname)/{ca.crt,member.crt,member.key}\n")
-    # On one loopback device a call comes from the address that it goes to, which the caller's certificate lacks.
-    route = "for n in 11 12 13; do ip route replace local 10.0.0.$n dev lo src 127.0.0.1 table local; done\n"
     both, check, peers, only = section("tls", "Turn it on in a running cluster")
     walk("", certificate_commands(), copy, both, "etcdctl put first value\n",
-         f"if {check}then exit 1; fi\n", route, check, peers, """
+         f"if {check}then exit 1; fi\n", FROM_LOOPBACK, check, peers, """
         etcdctl put second value
         export ETCDCTL_CACERT=ca.crt ETCDCTL_CERT=client.crt ETCDCTL_KEY=client.key
         etcdctl put third value

@@ -78,7 +78,8 @@ def test_a_follower_is_behind_a_firewall(tmp_path):
         follower = cluster.followers()[0]
         cluster.cut_from_peers(follower)
         assert follower.endpoint in fires(prometheus, "EtcdCutOff")
-        probe = f"{' '.join(follower.prefix)} {cause(cluster, f'^{follower.name} is cut off from the other members')}"
+        told = f"^{follower.name} is cut off from the other members.*cannot lose another member"
+        probe = f"{' '.join(follower.prefix)} {cause(cluster, told)}"
         assert "etcdserver" not in shell(f"{probe.partition('#')[0]} || true")
         cluster.heal()
         assert "etcdserver" in shell(probe) and is_cured(cluster, prometheus)

@@ -8,6 +8,7 @@ import resource
 import socket
 import ssl
 import subprocess
+import time
 
 import pytest
 
@@ -79,6 +80,63 @@ def test_the_holder_of_a_lock_is_found_from_any_member(cluster):
     assert "has no lease" in tool(first, ROOT, "top", "--holder=/secret/key", status=1)
     assert "is no key, no lock" in tool(first, ROOT, "top", "--holder=abc", status=1)
     assert "permission denied" in tool(first, "--user=oncall:oncall", "top", "--holder=/secret/key", status=1)
+
+
+def test_a_stuck_lock_tells_since_when_it_is_held_and_is_freed_as_the_page_says():
+    with Server(OURS).start() as server:
+        def holder():
+            shown = run("etcdctl", f"--endpoints={server.endpoint}", "top", "-wjson", "--holder=/job")[1]
+            return json.loads(shown or "{}")
+
+        lock = (PROGRAMS / "etcdctl", f"--endpoints={server.endpoint}", "lock", "/job")
+        began = time.monotonic()
+        with running(*lock):
+            eventually(holder)
+            with running(*lock):
+                eventually(lambda: len(holder()["holders"]) == 2)
+                first = eventually(lambda: (found := holder()).get("heldSeconds", 0) >= 3 and found)
+                assert first["heldSeconds"] <= time.monotonic() - began
+                assert re.search(r"\nheld for at least \d+s\n", tool(server.endpoint, "top", "--holder=/job"))
+                freed = time.monotonic()
+                tool(server.endpoint, "lease", "revoke", first["holders"][0]["lease"])
+                # The time for which it has waited does not count.
+                second = eventually(lambda: (found := holder()).get("heldSeconds") and found)
+                assert second["heldSeconds"] <= time.monotonic() - freed
+                assert [each["lease"] for each in second["holders"]] == [first["holders"][1]["lease"]]
+
+
+@pytest.mark.parametrize("cause, severity", [
+    ("client_certificate", "problem"), ("member_certificate", "problem"), ("no_certificate", "warning"),
+    ("scheme", "warning"), ("unfinished", None)])
+def test_those_who_cannot_connect_are_counted_and_named_from_the_third_try_on(tmp_path, cause, severity):
+    authority, former = make(tmp_path, "ca"), make(tmp_path, "former")
+    pair, own = make(tmp_path, "client", authority), make(tmp_path, "server", authority, LOCAL)
+    context = ssl.create_default_context(cafile=(former if cause == "member_certificate" else authority)[0])
+    if cause != "no_certificate":
+        context.load_cert_chain(*make(tmp_path, "old", former))
+
+    def knock(count):
+        with socket.create_connection(("127.0.0.1", server.client_port), 30, ("127.0.0.77", 0)) as plain:
+            if cause == "unfinished":
+                plain.sendall(b"\x16\x03\x01")
+            else:
+                with contextlib.suppress(OSError), (
+                        plain if cause == "scheme" else context.wrap_socket(plain, server_hostname="::1")) as line:
+                    line.sendall(b"GET /version HTTP/1.1\r\n\r\n")
+                    line.recv(1)
+        eventually(lambda: f'failed_handshakes_total{{cause="{cause}"}} {count}\n' in server.get("/metrics")[1])
+
+    def told():
+        return [each["severity"] for each in findings(url, *server.credentials) if "127.0.0.77" in each["text"]]
+
+    with SecureServer(authority, own, pair=pair).start() as server:
+        url = f"https://{server.endpoint}"
+        knock(1)
+        knock(2)
+        assert told() == []
+        knock(3)
+        assert told() == [severity] * bool(severity)
+        assert re.search(r"CANNOT CONNECT.*\n.*\n│ +127.0.0.77 │ +3 ", tool(url, *server.credentials, "top", "--once"))
 
 
 def test_a_user_sees_what_its_rights_cover_and_no_other_keys_or_names(cluster):

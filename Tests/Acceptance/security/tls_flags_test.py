@@ -152,7 +152,8 @@ def test_who_does_not_finish_his_greeting_is_let_go(pki):
 def test_a_certificate_of_ones_own_making_names_the_member_that_listens_everywhere(tmp_path):
     with SecureServer(make(tmp_path, "unused"), ("", ""), "--auto-tls") as server:
         port, made = server.client_port, server.data / "d/fixtures/client"
-        server.flags += [f"--listen-client-urls=https://0.0.0.0:{port}", f"--advertise-client-urls=https://m.test:{port}"]
+        server.flags += [f"--listen-client-urls=https://0.0.0.0:{port}",
+                         f"--advertise-client-urls=https://m.test:{port}"]
         # One without names is replaced.
         made.mkdir(parents=True)
         for file, name in zip(make(tmp_path, "nameless"), ("cert.pem", "key.pem")):

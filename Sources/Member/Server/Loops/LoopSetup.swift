@@ -31,6 +31,8 @@ struct LoopSetup: Sendable {
     private let limitLog: LimitLog
     private let spool: SpoolFiles
     private let pages: PageRequests
+    private let lastBackup: LastBackup
+    private let revisionAges = RevisionAges()
 
     init(_ member: Member, budget: ConnectionBudget) {
         (configuration, store, links, telemetry) = (
@@ -45,6 +47,7 @@ struct LoopSetup: Sendable {
             status: links.status,
             logger: links.logger)
         limitLog = LimitLog(telemetry.logger)
+        lastBackup = LastBackup(links.volume, telemetry.metrics.member.lastBackup)
         let diagnostics = configuration.diagnostics
         log = CallLog(
             thresholds: CallLog.Thresholds(
@@ -109,6 +112,8 @@ struct LoopSetup: Sendable {
 
         context.spoolSpace = spool
         context.log = log
+        (context.failedHandshakes, context.revisionAges) = (telemetry.metrics.handshakes, revisionAges)
+        context.backedUp = { [lastBackup] in lastBackup.note() }
         context.bootClock = { .nanoseconds(platform_boot_ns()) }
         context.audit = telemetry.audit
         if let tracer = telemetry.tracer { context.trace = { tracer.trace($0) } }
@@ -165,8 +170,9 @@ struct LoopSetup: Sendable {
             let profiles = configuration.web.profilingEnabled ? ProfilePages(loop) : nil
             let pages = forBrowsers(endpoints(.client(access), health, gateway, profiles), loop)
             // --listen-client-http-urls takes plain HTTP away from the client port.
-            let client = Acceptors(loop, security.client?.identity, "client", telemetry.logger)
-            let web = Acceptors(loop, security.web?.identity, "client", telemetry.logger)
+            let (logger, failed) = (telemetry.logger, telemetry.metrics.handshakes)
+            let client = Acceptors(loop, security.client?.identity, "client", logger, counting: failed)
+            let web = Acceptors(loop, security.web?.identity, "client", logger, counting: failed)
             let main = server(loop, services, grpc: services, web: sockets.web.isEmpty ? pages : nil, budget)
             try listeners.serve(main, sockets.client, client)
             try listeners.serve(

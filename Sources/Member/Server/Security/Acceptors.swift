@@ -2,6 +2,7 @@ import DaemonConfiguration
 import Logging
 import Net
 import TLS
+import Telemetry
 
 /// How the ports of one kind accept connections on one event loop: with TLS, without it, or both.
 struct Acceptors {
@@ -13,12 +14,17 @@ struct Acceptors {
     /// `name` is the name of these ports in the log: `client` or `peer`.
     init(
         _ loop: EventLoop, _ identity: TLSIdentity?, _ name: String, _ logger: Logger,
-        checksAddress: Bool = false
+        checksAddress: Bool = false, counting failed: FailedHandshakes? = nil
     ) {
         self.loop = loop
         self.identity = identity
         self.checksAddress = checksAddress
         refused = { refusal in
+            if !refusal.isSilent {
+                failed?.add(
+                    refusal.error.cause, of: refusal.peer.host ?? "\(refusal.peer)", "\(refusal.error)",
+                    at: loop.now.nanoseconds)
+            }
             var metadata: Logger.Metadata = [
                 "remote-addr": "\(refusal.peer)", "server-name": "\(refusal.askedHost ?? "")",
                 "error": "\(refusal.error)",
@@ -42,8 +48,7 @@ struct Acceptors {
     /// Called when a client uses TLS on a port without it. The client gets an answer in plain HTTP, and the
     /// log names it.
     func greetedByTLS(_ peer: SocketAddress) {
-        let error = TLSError.library("this port is plain, and the client began with a TLS handshake")
-        refused(TLSAcceptor.Refusal(peer: peer, error: error))
+        refused(TLSAcceptor.Refusal(peer: peer, error: .plainPort))
     }
 
     /// The function that gets the accepted connections of a port before the server, or nil if they go to the
@@ -57,5 +62,22 @@ struct Acceptors {
             loop: loop, identity: identity, takesPlain: port.takesPlain, checksAddress: checksAddress,
             refused: refused)
         return { acceptor.carry($0) }
+    }
+}
+
+extension TLSError {
+    fileprivate static let plainPort = library(
+        "this port is plain, and the client began with a TLS handshake")
+
+    fileprivate var cause: FailedHandshakes.Cause {
+        switch self {
+        case .untrusted, .refused: .clientCertificate
+        // The alerts about a certificate (RFC 8446 section 6.2).
+        case .alert(42...46), .alert(48), .alert(51): .memberCertificate
+        case .noCertificate: .noCertificate
+        case .notTLS, .plainPort: .scheme
+        case .ended, .timeout: .unfinished
+        case .material, .alert, .library: .negotiation
+        }
     }
 }

@@ -28,6 +28,7 @@ struct TopReport {
                 usage.leaseOwners = Array(usage.leaseOwners.prefix(limit))
                 let ranked = usage.connections.map { (rank: ($0.trouble == nil ? 0 : 1, $0.calls), row: $0) }
                 usage.connections = ranked.sorted { $0.rank > $1.rank }.prefix(limit).map(\.row)
+                usage.failedHandshakes = Array(usage.failedHandshakes.prefix(limit))
                 members.append((endpoint, usage))
                 guard let request, prefixes.isEmpty else { continue }
                 let answer: PrefixesResponse = try await client.ask(.prefixes, request)
@@ -58,6 +59,7 @@ extension TopReport: Answer {
             let memory = "\(size(usage.inflightBytes)) of \(size(usage.inflightBytesMax))"
             printer.line("\(endpoint.oneLine): \(memory) in flight")
             printer.line(Table(Self.clientColumns, usage.clients.map(cells)).text)
+            write(usage.failedHandshakes, printer)
             if usage.leaseOwners.isEmpty { continue }
             let owners = usage.leaseOwners.map { [$0.caller.text, "\($0.leases)", "\($0.keyless)"] }
             printer.line(Table(["LEASES OF", "LEASES", "WITHOUT KEYS"], owners).text)
@@ -90,10 +92,19 @@ extension TopReport: Answer {
             for row in usage.connections {
                 if let trouble = row.trouble { printer.line("\(row.caller.text) \(trouble)") }
             }
+            write(usage.failedHandshakes, printer)
             if case let rest = Int(usage.connectionCount) - rows.count, rest > 0 {
                 printer.line("and \(rest) more; --limit=0 lists all that are known")
             }
         }
+    }
+
+    private func write(_ failed: [HandshakeRow], _ printer: Printer) {
+        if failed.isEmpty { return }
+        let rows = failed.map {
+            [$0.host.oneLine, "\($0.count)", "\(whole($0.secondsAgo)) s ago", $0.error.oneLine]
+        }
+        printer.line(Table(["CANNOT CONNECT", "TRIES", "LAST", "ERROR"], rows).text)
     }
 
     private func cells(_ client: ClientRow) -> [String] {
@@ -116,6 +127,9 @@ extension TopReport: Answer {
                 json.number("inflightBytesMax", member.usage.inflightBytesMax)
                 json.array("clients", member.usage.clients) { json, client in
                     json.object { client.write(&$0) }
+                }
+                json.array("failedHandshakes", omitEmpty: member.usage.failedHandshakes) { json, row in
+                    json.object { row.write(&$0) }
                 }
                 if listsConnections {
                     json.number("connectionCount", member.usage.connectionCount)
@@ -163,6 +177,16 @@ extension ConnectionRow {
         json.text("trouble", omitEmpty: trouble ?? "")
         json.number("calls", calls)
         json.number("watches", watches)
+    }
+}
+
+extension HandshakeRow {
+    fileprivate func write(_ json: inout JSONWriter) {
+        json.text("host", host)
+        json.text("cause", cause)
+        json.text("error", error)
+        json.number("count", count)
+        json.number("secondsAgo", whole(secondsAgo))
     }
 }
 

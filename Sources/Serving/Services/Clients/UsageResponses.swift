@@ -7,6 +7,7 @@ import Net
 import Scheduling
 import Store
 import SwiftProtobuf
+import Telemetry
 
 extension ClientsResponse {
     /// Adds up what the event loops have published.
@@ -29,6 +30,13 @@ extension ClientsResponse {
             }
         }
         holders = request.holdersOf.compactMap { HolderRow($0, for: asker, context) }
+        if request.ageOf > 0, let age = context.revisionAges?.age(of: request.ageOf, at: context.leaseTime) {
+            revisionAge = age / .seconds(1)
+        }
+        if asker.limits == nil, let failed = context.failedHandshakes {
+            let now = context.clock().nanoseconds
+            failedHandshakes = failed.recent(at: now).map { HandshakeRow($0, at: now) }
+        }
         guard request.withConnections else { return }
         connections = loops.flatMap(\.connections.listed).filter { asker.maySee($0.client) }.map(
             ConnectionRow.init)
@@ -56,6 +64,14 @@ extension ClientsResponse {
         }
         leases = all
         leaseOwners = Array(byClient.values.sorted { $0.leases > $1.leases }.prefix(ClientLedger.clientsMax))
+    }
+}
+
+extension HandshakeRow {
+    fileprivate init(_ row: FailedHandshakes.Row, at now: Int64) {
+        self.init()
+        (host, cause, error, count) = (row.host, row.cause.rawValue, row.error, row.count)
+        secondsAgo = Double(now - row.last) / 1e9
     }
 }
 

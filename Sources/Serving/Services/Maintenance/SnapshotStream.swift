@@ -66,7 +66,9 @@ final class SnapshotStream: GRPCHandler {
             case .blob(let blob):
                 remaining -= count
                 send(blob)
-                if count == 0 { finish(.ok) }
+                guard count == 0 else { continue }
+                responder.context.backedUp()
+                finish(.ok)
             case .notYet: return waitForWriter(self)
             case .failed(let text): finish(GRPCStatus(.unknown, text))
             }

@@ -830,6 +830,7 @@ extension ClientsRequest {
         package static let withConnections = 1
         package static let withLeases = 2
         package static let holdersOf = 3
+        package static let ageOf = 4
     }
 }
 extension ClientsResponse {
@@ -843,6 +844,17 @@ extension ClientsResponse {
         package static let leaseOwners = 7
         package static let leases = 8
         package static let holders = 9
+        package static let failedHandshakes = 10
+        package static let revisionAge = 11
+    }
+}
+extension HandshakeRow {
+    package enum Field {
+        package static let host = 1
+        package static let cause = 2
+        package static let error = 3
+        package static let count = 4
+        package static let secondsAgo = 5
     }
 }
 extension CallerRow {

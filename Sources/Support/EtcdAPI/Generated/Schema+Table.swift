@@ -514,6 +514,7 @@ extension Schema {
             Field(1, "with_connections", .bool),
             Field(2, "with_leases", .bool),
             Field(3, "holders_of", .int64, isRepeated: true),
+            Field(4, "age_of", .int64),
         ]),
         Message("swiftetcd.ClientsResponse", [
             Field(1, "clients", .message(126), isRepeated: true),
@@ -525,13 +526,15 @@ extension Schema {
             Field(7, "lease_owners", .message(129), isRepeated: true),
             Field(8, "leases", .message(129)),
             Field(9, "holders", .message(130), isRepeated: true),
+            Field(10, "failed_handshakes", .message(131), isRepeated: true),
+            Field(11, "revision_age", .double),
         ]),
         Message("swiftetcd.PrefixesRequest", [
             Field(1, "prefix", .bytes),
             Field(2, "depth", .uint32),
         ]),
         Message("swiftetcd.PrefixesResponse", [
-            Field(1, "prefixes", .message(131), isRepeated: true),
+            Field(1, "prefixes", .message(132), isRepeated: true),
         ]),
         Message("etcdserverpb.RequestHeader", [
             Field(1, "ID", .uint64),
@@ -539,7 +542,7 @@ extension Schema {
             Field(3, "auth_revision", .uint64),
         ]),
         Message("etcdserverpb.LeaseCheckpointRequest", [
-            Field(1, "checkpoints", .message(132), isRepeated: true),
+            Field(1, "checkpoints", .message(133), isRepeated: true),
         ]),
         Message("etcdserverpb.InternalAuthenticateRequest", [
             Field(1, "name", .string),
@@ -551,7 +554,7 @@ extension Schema {
         ]),
         Message("membershippb.ClusterMemberAttrSetRequest", [
             Field(1, "member_ID", .uint64),
-            Field(2, "member_attributes", .message(133)),
+            Field(2, "member_attributes", .message(134)),
         ]),
         Message("membershippb.DowngradeInfoSetRequest", [
             Field(1, "enabled", .bool),
@@ -656,8 +659,8 @@ extension Schema {
             Field(4, "connections", .int64),
             Field(5, "watches", .int64),
             Field(6, "inflight_bytes", .int64),
-            Field(7, "per_second", .message(134)),
-            Field(8, "total", .message(134)),
+            Field(7, "per_second", .message(135)),
+            Field(8, "total", .message(135)),
         ]),
         Message("swiftetcd.DamagedKeyRow", [
             Field(1, "key", .bytes),
@@ -665,7 +668,7 @@ extension Schema {
             Field(3, "is_present", .bool),
         ]),
         Message("swiftetcd.ConnectionRow", [
-            Field(1, "caller", .message(135)),
+            Field(1, "caller", .message(136)),
             Field(2, "issuer", .string),
             Field(3, "expiry", .int64),
             Field(4, "refusal", .string),
@@ -674,14 +677,21 @@ extension Schema {
             Field(7, "watches", .int64),
         ]),
         Message("swiftetcd.LeaseOwnerRow", [
-            Field(1, "caller", .message(135)),
+            Field(1, "caller", .message(136)),
             Field(2, "leases", .int64),
             Field(3, "keyless", .int64),
         ]),
         Message("swiftetcd.HolderRow", [
             Field(1, "lease", .int64),
-            Field(2, "caller", .message(135)),
+            Field(2, "caller", .message(136)),
             Field(3, "seconds_ago", .double),
+        ]),
+        Message("swiftetcd.HandshakeRow", [
+            Field(1, "host", .string),
+            Field(2, "cause", .string),
+            Field(3, "error", .string),
+            Field(4, "count", .int64),
+            Field(5, "seconds_ago", .double),
         ]),
         Message("swiftetcd.PrefixRow", [
             Field(1, "prefix", .bytes),

@@ -42,6 +42,9 @@ package nonisolated struct ClientsRequest: Sendable {
   /// The leases, 1024 at most, for which `holders` is filled.
   package var holdersOf: [Int64] = []
 
+  /// The revision for which `revision_age` is filled.
+  package var ageOf: Int64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -84,11 +87,41 @@ package nonisolated struct ClientsResponse: Sendable {
   /// A lease that was neither granted nor renewed at this member since its start is left out.
   package var holders: [HolderRow] = []
 
+  /// Those of the last minutes at the client ports, the most frequent first. Only root gets them.
+  package var failedHandshakes: [HandshakeRow] = []
+
+  /// The seconds that have at least passed since the member has reached that revision. It knows no time before
+  /// its start.
+  package var revisionAge: Double = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _leases: LeaseOwnerRow? = nil
+}
+
+package nonisolated struct HandshakeRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Without the port.
+  package var host: String = String()
+
+  /// The label of etcd_server_failed_handshakes_total.
+  package var cause: String = String()
+
+  /// That of the last one, as the log has it.
+  package var error: String = String()
+
+  package var count: Int64 = 0
+
+  package var secondsAgo: Double = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 package nonisolated struct CallerRow: Sendable {
@@ -342,7 +375,7 @@ fileprivate nonisolated let _protobuf_package = "swiftetcd"
 
 nonisolated extension ClientsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ClientsRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}with_connections\0\u{3}with_leases\0\u{3}holders_of\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}with_connections\0\u{3}with_leases\0\u{3}holders_of\0\u{3}age_of\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -353,6 +386,7 @@ nonisolated extension ClientsRequest: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 1: try { try decoder.decodeSingularBoolField(value: &self.withConnections) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self.withLeases) }()
       case 3: try { try decoder.decodeRepeatedInt64Field(value: &self.holdersOf) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.ageOf) }()
       default: break
       }
     }
@@ -368,6 +402,9 @@ nonisolated extension ClientsRequest: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if !self.holdersOf.isEmpty {
       try visitor.visitPackedInt64Field(value: self.holdersOf, fieldNumber: 3)
     }
+    if self.ageOf != 0 {
+      try visitor.visitSingularInt64Field(value: self.ageOf, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -375,6 +412,7 @@ nonisolated extension ClientsRequest: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.withConnections != rhs.withConnections {return false}
     if lhs.withLeases != rhs.withLeases {return false}
     if lhs.holdersOf != rhs.holdersOf {return false}
+    if lhs.ageOf != rhs.ageOf {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -382,7 +420,7 @@ nonisolated extension ClientsRequest: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ClientsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ClientsResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}clients\0\u{3}inflight_bytes\0\u{3}inflight_bytes_max\0\u{3}damaged_keys\0\u{1}connections\0\u{3}connection_count\0\u{3}lease_owners\0\u{1}leases\0\u{1}holders\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}clients\0\u{3}inflight_bytes\0\u{3}inflight_bytes_max\0\u{3}damaged_keys\0\u{1}connections\0\u{3}connection_count\0\u{3}lease_owners\0\u{1}leases\0\u{1}holders\0\u{3}failed_handshakes\0\u{3}revision_age\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -399,6 +437,8 @@ nonisolated extension ClientsResponse: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.leaseOwners) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._leases) }()
       case 9: try { try decoder.decodeRepeatedMessageField(value: &self.holders) }()
+      case 10: try { try decoder.decodeRepeatedMessageField(value: &self.failedHandshakes) }()
+      case 11: try { try decoder.decodeSingularDoubleField(value: &self.revisionAge) }()
       default: break
       }
     }
@@ -436,6 +476,12 @@ nonisolated extension ClientsResponse: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if !self.holders.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.holders, fieldNumber: 9)
     }
+    if !self.failedHandshakes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.failedHandshakes, fieldNumber: 10)
+    }
+    if self.revisionAge.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.revisionAge, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -449,6 +495,58 @@ nonisolated extension ClientsResponse: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.leaseOwners != rhs.leaseOwners {return false}
     if lhs._leases != rhs._leases {return false}
     if lhs.holders != rhs.holders {return false}
+    if lhs.failedHandshakes != rhs.failedHandshakes {return false}
+    if lhs.revisionAge != rhs.revisionAge {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension HandshakeRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".HandshakeRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}host\0\u{1}cause\0\u{1}error\0\u{1}count\0\u{3}seconds_ago\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.host) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.cause) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.error) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.count) }()
+      case 5: try { try decoder.decodeSingularDoubleField(value: &self.secondsAgo) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.host.isEmpty {
+      try visitor.visitSingularStringField(value: self.host, fieldNumber: 1)
+    }
+    if !self.cause.isEmpty {
+      try visitor.visitSingularStringField(value: self.cause, fieldNumber: 2)
+    }
+    if !self.error.isEmpty {
+      try visitor.visitSingularStringField(value: self.error, fieldNumber: 3)
+    }
+    if self.count != 0 {
+      try visitor.visitSingularInt64Field(value: self.count, fieldNumber: 4)
+    }
+    if self.secondsAgo.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.secondsAgo, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: HandshakeRow, rhs: HandshakeRow) -> Bool {
+    if lhs.host != rhs.host {return false}
+    if lhs.cause != rhs.cause {return false}
+    if lhs.error != rhs.error {return false}
+    if lhs.count != rhs.count {return false}
+    if lhs.secondsAgo != rhs.secondsAgo {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

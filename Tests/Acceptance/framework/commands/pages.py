@@ -27,10 +27,9 @@ mkdir -p /etc/etcd
 mount -t tmpfs tmpfs /var/backups
 # What the package has of the settings. All machines share one loopback device, so none may listen at 127.0.0.1.
 mount -t tmpfs tmpfs /usr/share/doc
-mkdir -p /usr/share/doc/swift-etcd/three-nodes
-for name in etcd1 etcd2 etcd3; do
-  sed 's|,http://127.0.0.1:2379||' "$settings/$name.conf" >"/usr/share/doc/swift-etcd/three-nodes/$name.conf"
-done
+mkdir /usr/share/doc/swift-etcd
+cp -r "$settings"{,-tls} /usr/share/doc/swift-etcd
+sed -Ei 's|,https?://127.0.0.1:2379||' /usr/share/doc/swift-etcd/*/*.conf
 cp "$ours" "$folder/ours"
 export FOLDER=$folder OURS=$(dirname "$ours") PATH=$folder/bin:$(dirname "$ours"):$PATH
 
@@ -90,6 +89,8 @@ is_whole() {
   done
 }
 """
+# On one loopback device a call comes from the address that it goes to, which the caller's certificate lacks.
+FROM_LOOPBACK = "for n in {11..15}; do ip route replace local 10.0.0.$n dev lo src 127.0.0.1 table local; done\n"
 PLACES = {
     "on every machine": ["etcd1 etcd2 etcd3"],
     "on every machine, one after the other": ["etcd1", "etcd2", "etcd3"],
@@ -108,6 +109,22 @@ def blocks(page):
             yield heading, place, everywhere + commands
         else:
             everywhere = found[2]
+
+
+def certificate_commands():
+    text = (REPOSITORY / "docs/operating/tls.md").read_text().split("## Make the certificates")[1].split("\n## ")[0]
+    return "".join(re.findall(r"^```sh\n(.*?)^```", text, re.MULTILINE | re.DOTALL))
+
+
+def with_tls():
+    """Commands after which the page of the installation makes a cluster with TLS."""
+    page = (REPOSITORY / "docs/operating/tls.md").read_text()
+    own, export = (re.search(rf"^    ({begin}.*\n)", page, re.MULTILINE)[1] for begin in ("chown", "export ETCDCTL_CA"))
+    # There is a fourth machine, and one of them will move.
+    make = certificate_commands().replace("in 1 2 3;", "in 1 2 3 4;").replace("1$n,", "1$n, IP:10.0.0.15,")
+    copy = "install -D -t /etc/etcd/pki $(hostname)/{ca.crt,member.crt,member.key}\n"
+    settings = "cp /usr/share/doc/swift-etcd/three-nodes{-tls/*,}\n"
+    return make + on("on etcd1 etcd2 etcd3 etcd4", copy + own) + export + settings + FROM_LOOPBACK
 
 
 def run_on_machines(parts):

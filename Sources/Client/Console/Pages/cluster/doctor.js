@@ -17,17 +17,20 @@ import { badge, blank, button, card, icon, muted, trouble } from "../widgets/par
  * @property {boolean} [unasked] It could not be asked, which says nothing about it.
  * @property {string} [error]
  * @property {string} [version]
+ * @property {string} [release] That of swift-etcd.
  * @property {number} [entriesBehind]
  * @property {number} [dbSize]
  * @property {number} [dbSizeInUse]
  * @property {number} [dbSizeQuota]
  * @property {number} [quotaUsed] The bytes that count against the quota.
  */
-/** @typedef {{severity?: "problem" | "warning", member?: string, text: string, next: string}} Finding */
+/** @typedef {"problem" | "warning" | "missing"} Severity */
+/** @typedef {{severity?: Severity, member?: string, text: string, next: string}} Finding */
 /**
  * @typedef {object} Report
  * @property {Examined[]} members
  * @property {Finding[]} findings
+ * @property {Finding[]} checklist What production asks for, and the cluster lacks.
  * @property {Finding[]} [unasked] What could not be asked. These have no severity.
  * @property {boolean} conclusive Every member could be asked.
  * @property {number} [comparedRevision]
@@ -80,9 +83,10 @@ export function findingsCard(doctor) {
   const [list, verdict] = [h("div", {}, blank("Asking the members…")), h("div", { role: "status" })];
   doctor.addEventListener("change", () => {
     if (!doctor.report) return update(list, blank("There is no report."));
-    const { findings, unasked = [], conclusive } = doctor.report;
+    const { findings, checklist, unasked = [], conclusive } = doctor.report;
     const allWell = h("p", { class: "all-well" }, icon("check"), "Nothing is wrong.");
-    update(list, conclusive && !findings.length && allWell, findingsList([...findings, ...unasked]));
+    const all = [...findings, ...checklist, ...unasked];
+    update(list, conclusive && !findings.length && allWell, findingsList(all));
   });
   const comparing = trouble();
   async function compare() {
@@ -113,7 +117,7 @@ function findingsList(findings) {
     return h(
       "li",
       {},
-      badge(severity ?? "not asked", severity),
+      badge(severity ?? "not asked", severity === "missing" ? undefined : severity),
       h("p", {}, h("b", {}, name ?? "The cluster"), ` ${text}`),
       h("code", {}, ...words, where.length > 0 && muted(`  # ${where.join("  # ")}`)),
     );

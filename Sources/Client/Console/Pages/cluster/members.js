@@ -16,7 +16,7 @@ export function membersTable({ report }) {
     return [
       h("b", {}, listed.name || "Not started"),
       role(listed, examined && !examined.answers && !examined.unasked),
-      examined?.version ?? "–",
+      version(examined),
       hasLag ? count(examined.entriesBehind ?? 0) : "–",
       examined?.answers ? space(examined) : muted(examined?.unasked ? "Not asked" : "–"),
       h("code", {}, listed.url),
@@ -34,6 +34,15 @@ function role({ id, isLearner }, isSilent) {
   if (isSilent) return badge("No answer", "problem");
   if (id === member.leader) return badge("Leader", "accent");
   return isLearner ? badge("Learner", "warning") : badge("Follower");
+}
+
+/**
+ * A member of this server tells the version of its cluster.
+ * @param {Examined | undefined} examined
+ */
+function version(examined) {
+  if (!examined?.release) return examined?.version ?? "–";
+  return h("span", {}, `swift-etcd ${examined.release} `, muted(`as ${examined.version}`));
 }
 
 /** @param {Examined} examined */
