@@ -23,6 +23,9 @@ let heap: Target.Dependency = .product(name: "HeapModule", package: "swift-colle
 let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
 let histogram: Target.Dependency = .product(name: "Histogram", package: "hdrhistogram-swift")
 let arguments: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
+let provider: [Target.Dependency] = [
+    ("Configuration", "swift-configuration"), ("ServiceLifecycle", "swift-service-lifecycle"),
+].map { .product(name: $0, package: $1, condition: .when(traits: ["ConfigProvider"])) }
 
 /// A module of the house; tools/tidy lets it import only `dependencies` and Invariants.
 func module(_ name: String, _ dependencies: [Target.Dependency], exclude: [String] = []) -> Target {
@@ -53,6 +56,9 @@ let package = Package(
         // may be taken. For a library of no kind SwiftPM builds every tool of every dependency, even protoc.
         .library(name: "EtcdClient", type: .static, targets: ["EtcdClient"])
     ],
+    traits: [
+        .trait(name: "ConfigProvider", description: "Adds EtcdProvider, a provider for swift-configuration.")
+    ],
     dependencies: [
         // Without its traits it needs FoundationEssentials only. Foundation would bring ICU: 45 MB.
         .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0", traits: []),
@@ -63,6 +69,9 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
         // The load generator's latencies; it brings swift-numerics, neither needs Foundation.
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift", from: "0.2.0"),
+        // These two are fetched and built only with the trait ConfigProvider.
+        .package(url: "https://github.com/apple/swift-configuration", from: "1.4.0"),
+        .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.8.0"),
     ],
     // The examples, the micro benchmarks (Benchmarks/README.md), and what tests share.
     targets: [
@@ -265,7 +274,9 @@ subject(
             ],
             exclude: ["README.md", "Pages"], swiftSettings: strict, plugins: ["PagesPlugin"]),
         module("KubernetesObjects", ["Archive", "Wire"]),
-        module("EtcdClient", ["Net", "HTTP", "TLS", "EtcdAPI", "Wire", "Notation", logging, protobuf]),
+        module(
+            "EtcdClient",
+            ["Net", "HTTP", "TLS", "EtcdAPI", "Wire", "Notation", logging, protobuf] + provider),
         tests("UndoTests", ["Undo", "Archive", "EtcdAPI"]),
         tests("DoctorTests", ["Doctor", "EtcdAPI"]),
         tests("ConsoleTests", ["Console", "EtcdAPI"]),
@@ -311,7 +322,8 @@ subject(
     "Tools",
     [
         module(
-            "Forwarding", ["DaemonConfiguration", "GoFlags", "Net", "Notation", "Telemetry", "Wire", logging]),
+            "Forwarding",
+            ["DaemonConfiguration", "GoFlags", "Net", "Notation", "Telemetry", "Wire", logging]),
         module(
             "GRPCProxy",
             [
