@@ -90,6 +90,11 @@ struct Salvage {
         var (doubtful, wasEnabled) = (Set<KeyRange>(), false)
         if !lost.isWhole(.meta) {
             report.add("the writes that only the WAL has, because the database has lost its position")
+            if !state.auth.isEnabled, isAuthenticationOnInLog {
+                try enableAuthentication(environment)
+                let root = state.auth.hasRoot ? "" : ", and root is among them"
+                report.add("the users that only the WAL has\(root). Authentication is on in the backup")
+            }
         } else if let wal {
             let log = try applyLog(to: &machine, after: state) { entry in
                 if !lost.isEmpty { doubtful.formUnion(entry.reach?.written ?? []) }
@@ -117,6 +122,16 @@ struct Salvage {
         }
         guard isWhole else { throw .logDoesNotReach(directory: wal, index: state.consistentIndex.rawValue) }
         return log
+    }
+
+    /// Whether the last entry about authentication turns it on.
+    private var isAuthenticationOnInLog: Bool {
+        guard let wal else { return false }
+        var isOn = false
+        LogSalvage.forEachEntry(in: wal) {
+            isOn = $0.enablesAuthentication || isOn && !$0.disablesAuthentication
+        }
+        return isOn
     }
 
     private func enableAuthentication(_ environment: Environment) throws(TransferError) {

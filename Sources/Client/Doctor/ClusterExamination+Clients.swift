@@ -14,7 +14,7 @@ extension ClusterExamination {
     func clients() -> [Finding] { lockedOut() + troubledConnections() + leakedLeases() }
 
     /// A certificate that is refused again and again is one that worked before, mostly. The other causes are
-    /// also those of scanners and of a person's first try.
+    /// also those of scanners, and the tries from the operator's own host may be those of a mistyped flag.
     private func lockedOut() -> [Finding] {
         let byCause = Dictionary(grouping: members.flatMap(\.usage.failedHandshakes), by: \.cause)
         return byCause.sorted { $0.key < $1.key }.compactMap { name, rows in
@@ -31,7 +31,9 @@ extension ClusterExamination {
                 + "\(more) within the last 3 minutes: \(rows[0].error)"
             let next = etcdctl("top --once --cluster") + "  # \(remedy); see docs/operating/tls.md"
             let isOfCertificate = cause == .clientCertificate || cause == .memberCertificate
-            return isOfCertificate ? .problem(nil, text, next: next) : .warning(nil, text, next: next)
+            let isOfOthers = rows.contains { !$0.isOfAsker && tries[$0.host, default: 0] >= Self.triesMin }
+            return isOfCertificate && isOfOthers
+                ? .problem(nil, text, next: next) : .warning(nil, text, next: next)
         }
     }
 

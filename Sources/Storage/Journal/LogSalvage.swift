@@ -127,6 +127,13 @@ package struct LogSalvage {
         return rest.isEmpty
     }
 
+    /// Calls `body` with every entry that can be read, also behind holes and if a later one has replaced it.
+    package static func forEachEntry(in directory: String, _ body: (Entry) -> Void) {
+        _ = LogSalvage(of: directory, after: .zero, noting: nil, disk: SystemDisk()) { _, id, kind, data in
+            body(Entry(id: id, kind: kind, data: data.copied()))
+        }
+    }
+
     /// How far those entries are known to be committed.
     package var commit: LogIndex { max(base.index, min(linkedCommit, kept.index)) }
 

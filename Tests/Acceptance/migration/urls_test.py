@@ -41,6 +41,8 @@ def draw(seed, count):
 def added(client, url):
     """The URLs that a learner gets, or the refusal."""
     def call(method, **fields):
+        # etcd 3.5 responds to a change before its Raft knows that it is applied, and drops one that comes in between.
+        client.unary("etcdserverpb.KV", "Put", message("PutRequest")(key=b"key"))
         return outcome(client.unary, "etcdserverpb.Cluster", method, message(f"{method}Request")(**fields))
 
     result = call("MemberAdd", peerURLs=[url], isLearner=True)

@@ -32,8 +32,8 @@ SEEN = {
 # Without the list of members, those that were not named show only in the metrics of the one that was.
 UNLISTED = SEEN | {"one down": ["has no connection to member"], "healing": ["no leader", "has no connection"]}
 BLIND = {state: [] for state in SEEN}
-# What a busy machine and short-lived certificates add.
-NOISE = re.compile("slow disk|has slowed them down|changes of the leader|certificate that expires")
+# The warnings that a busy machine, short-lived certificates, and the ways with wrong flags add.
+NOISE = re.compile("slow disk|has slowed them down|changes of the leader|certificate that expires|has locked out")
 
 
 class Way(typing.NamedTuple):

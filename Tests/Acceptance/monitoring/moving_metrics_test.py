@@ -29,7 +29,7 @@ REASONS = {
     "etcd_disk_wal_stalled|etcd_server_sends_clients_on": "no member is sick: see sick_member_test.py",
     "etcd_disk_broken_snapshots": "no snapshot is damaged: see own_files_test.py",
     "etcd_disk_(snapshot_failing|snapshot_missing|volume_missing_bytes)": "the volume is large: see volume_test.py",
-    "etcd_server_certificate_expiry_(days|seconds)": "the members have no certificates",
+    "etcd_server_(certificate_expiry_(days|seconds)|failed_handshakes_total)": "the members have no certificates",
     "etcd_server_(failed_logins_total|peer_port_open)": "nobody is kept out: see safe_defaults_test.py",
     "etcd_network_peer_url_unreachable": "each member has one URL: see two_networks_test.py",
     "etcd_network_peer_received_failures_total": "no member sends what cannot be read",

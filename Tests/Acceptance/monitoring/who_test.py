@@ -281,3 +281,13 @@ def test_history_names_who_has_written_and_not_who_came_after(tmp_path):
         seen = tool(server.endpoint, ROOT, "history", "/app/k", f"--audit-log={tmp_path}/audit")
         assert re.findall(r'Z  (\w+)  /app/k  by user "(\w+)" at 127.0.0.1:\d+\n', seen) == [
             ("created", "anna"), ("changed", "bert"), ("deleted", "anna")]
+
+
+def test_the_operators_own_try_with_a_wrong_certificate_is_only_a_warning(tmp_path):
+    authority, former = make(tmp_path, "ca"), make(tmp_path, "former")
+    pair, own = make(tmp_path, "client", authority), make(tmp_path, "server", authority, LOCAL)
+    with SecureServer(authority, own, pair=pair).start() as server:
+        url = f"https://{server.endpoint}"
+        for _ in range(3):
+            run("etcdctl", f"--endpoints={url}", *flags(former, pair), "--command-timeout=1s", "get", "key")
+        assert "warning: the cluster has locked out clients at 127.0.0.1" in tool(url, *server.credentials, "doctor")

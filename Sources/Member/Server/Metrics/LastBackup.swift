@@ -24,9 +24,17 @@ struct LastBackup: Sendable {
         let now = time(nil)
         gauge.set(now)
         _ = DetachedThread.run(named: "backed-up") {
-            do { try disk.replace(path, by: Array("\(now)\n".utf8)) } catch {
+            do { try write(Array("\(now)\n".utf8)) } catch {
                 logger.warning("the time of the backup is not kept", metadata: ["error": "\(error)"])
             }
         }
+    }
+
+    /// It writes in place, because a temporary file that vanishes would fail a copy of the directory.
+    private func write(_ line: [UInt8]) throws {
+        let file = try (try? disk.open(path, .readWrite)) ?? disk.open(path, .create(permissions: 0o600))
+        defer { disk.close(file) }
+        // The span does not outlive the line.
+        try unsafe disk.write(file, at: 0, line.span.bytes)
     }
 }

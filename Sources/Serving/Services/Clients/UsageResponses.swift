@@ -11,7 +11,7 @@ import Telemetry
 
 extension ClientsResponse {
     /// Adds up what the event loops have published.
-    init(_ request: ClientsRequest, for asker: UsageAsker, _ context: ServicesContext) {
+    init(_ request: ClientsRequest, for asker: UsageAsker, at remote: String, _ context: ServicesContext) {
         self.init()
         let loops = context.metrics.loops
         inflightBytes = Int64(loops.reduce(0) { $0 + $1.inflightBytes })
@@ -35,7 +35,7 @@ extension ClientsResponse {
         }
         if asker.limits == nil, let failed = context.failedHandshakes {
             let now = context.clock().nanoseconds
-            failedHandshakes = failed.recent(at: now).map { HandshakeRow($0, at: now) }
+            failedHandshakes = failed.recent(at: now).map { HandshakeRow($0, at: now, askedFrom: remote) }
         }
         guard request.withConnections else { return }
         connections = loops.flatMap(\.connections.listed).filter { asker.maySee($0.client) }.map(
@@ -68,10 +68,11 @@ extension ClientsResponse {
 }
 
 extension HandshakeRow {
-    fileprivate init(_ row: FailedHandshakes.Row, at now: Int64) {
+    fileprivate init(_ row: FailedHandshakes.Row, at now: Int64, askedFrom remote: String) {
         self.init()
         (host, cause, error, count) = (row.host, row.cause.rawValue, row.error, row.count)
         secondsAgo = Double(now - row.last) / 1e9
+        isOfAsker = remote.hasPrefix("\(host):") || remote.hasPrefix("[\(host)]:")
     }
 }
 

@@ -45,7 +45,7 @@ struct UsageService {
             return responder.finish(call, .clients, GRPCStatus(.invalidArgument, text))
         }
         guard let asker = asker(of: call, .clients) else { return }
-        let response = ClientsResponse(request, for: asker, context)
+        let response = ClientsResponse(request, for: asker, at: call.peer, context)
         guard request.withLeases else { return responder.respond(call, .clients, response.encoded) }
         requests.offload(for: call, .clients, holding: 0, makesAnswer: true) { [lessor = context.lessor] in
             var response = response

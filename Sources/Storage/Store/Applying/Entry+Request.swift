@@ -20,6 +20,7 @@ extension Entry {
     }
 
     package var enablesAuthentication: Bool { request?.kind == .authEnable }
+    package var disablesAuthentication: Bool { request?.kind == .authDisable }
 
     /// Nil if it has no request.
     package var reach: RequestReach? {

@@ -855,6 +855,7 @@ extension HandshakeRow {
         package static let error = 3
         package static let count = 4
         package static let secondsAgo = 5
+        package static let isOfAsker = 6
     }
 }
 extension CallerRow {

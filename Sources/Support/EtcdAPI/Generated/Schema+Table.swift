@@ -692,6 +692,7 @@ extension Schema {
             Field(3, "error", .string),
             Field(4, "count", .int64),
             Field(5, "seconds_ago", .double),
+            Field(6, "is_of_asker", .bool),
         ]),
         Message("swiftetcd.PrefixRow", [
             Field(1, "prefix", .bytes),

@@ -119,6 +119,9 @@ package nonisolated struct HandshakeRow: Sendable {
 
   package var secondsAgo: Double = 0
 
+  /// The request for this response has come from the same host.
+  package var isOfAsker: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -504,7 +507,7 @@ nonisolated extension ClientsResponse: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension HandshakeRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".HandshakeRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}host\0\u{1}cause\0\u{1}error\0\u{1}count\0\u{3}seconds_ago\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}host\0\u{1}cause\0\u{1}error\0\u{1}count\0\u{3}seconds_ago\0\u{3}is_of_asker\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -517,6 +520,7 @@ nonisolated extension HandshakeRow: SwiftProtobuf.Message, SwiftProtobuf._Messag
       case 3: try { try decoder.decodeSingularStringField(value: &self.error) }()
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.count) }()
       case 5: try { try decoder.decodeSingularDoubleField(value: &self.secondsAgo) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.isOfAsker) }()
       default: break
       }
     }
@@ -538,6 +542,9 @@ nonisolated extension HandshakeRow: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if self.secondsAgo.bitPattern != 0 {
       try visitor.visitSingularDoubleField(value: self.secondsAgo, fieldNumber: 5)
     }
+    if self.isOfAsker != false {
+      try visitor.visitSingularBoolField(value: self.isOfAsker, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -547,6 +554,7 @@ nonisolated extension HandshakeRow: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if lhs.error != rhs.error {return false}
     if lhs.count != rhs.count {return false}
     if lhs.secondsAgo != rhs.secondsAgo {return false}
+    if lhs.isOfAsker != rhs.isOfAsker {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
