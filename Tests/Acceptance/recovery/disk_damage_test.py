@@ -173,8 +173,7 @@ class Story:
             self.store.check_copy(self.connect(server).values())
 
 
-# In 2589 a cut file has only a commit from before authentication was turned on.
-@pytest.mark.parametrize("seed", sorted({*range(FIRST, LAST + 1), 2589}))
+@pytest.mark.parametrize("seed", range(FIRST, LAST + 1))
 @pytest.mark.slow(keep=5)
 def test_damage_gives_an_error_and_never_a_wrong_answer(seed, empty_backup, tmp_path):
     story = Story(seed, tmp_path)

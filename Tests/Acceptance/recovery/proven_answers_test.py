@@ -152,6 +152,24 @@ def test_no_loss_turns_authentication_off(sole, harm):
     assert sole.etcdctl("get", "victim")[0] != 0 and sole.etcdctl("--user=root:secret", "get", "victim")[0] == 0
 
 
+@pytest.mark.parametrize("flushed", [0, 1, 2])
+def test_an_earlier_database_without_its_position_does_not_turn_authentication_off(sole, flushed):
+    steps = ["user add root:secret", "user grant-role root root", "auth enable"]
+    for number, step in enumerate(steps):
+        if number == flushed:
+            sole.stop()
+            earlier = database(sole).read_bytes()
+            sole.start()
+        assert sole.etcdctl(*step.split())[0] == 0
+    sole.stop()
+    drop_snapshots(sole)
+    database(sole).write_bytes(earlier)
+    flip_bit_of(sole, b"consistent_index")
+    losses = salvage(sole)
+    assert sole.etcdctl("get", "victim")[0] != 0 and "Authentication is on" in losses
+    assert (sole.etcdctl("--user=root:secret", "get", "victim")[0] != 0) == ("root is among them" in losses)
+
+
 def test_a_member_whose_wal_and_database_are_damaged_takes_both_from_the_others(backup):
     with cluster_of(backup, 3) as cluster:
         victim = cluster.followers()[0]

@@ -19,8 +19,10 @@ package struct StoredAuth: Sendable, Equatable {
         static let revision = Array("authRevision".utf8)
     }
 
-    /// Without this user authentication cannot be on.
-    package var hasRoot: Bool { users.contains { $0.name == AuthState.root } }
+    /// Without this user and its role, authentication cannot be on.
+    package var hasRoot: Bool {
+        users.contains { $0.name == AuthState.root && $0.roles.contains(AuthState.root) }
+    }
 
     package static func enabledChange(_ isEnabled: Bool) -> BucketChange {
         BucketChange(.auth, key: Key.enabled, value: [isEnabled ? 1 : 0])
