@@ -276,6 +276,8 @@ def ask(server, context):
 def compare_as_clients(forms, *flags):
     # Go 1.27 refuses certificates with IPv4-mapped addresses. etcd 3.7 is released with Go 1.26.
     takes_mapped = go_minor(REAL) < 27
+    # Since Go 1.23 only some builds take a negative serial number, as Debian's do.
+    takes_negative = go_minor(REAL) < 23 or b"x509negativeserial=1" in pathlib.Path(REAL).read_bytes()
     with forms.server(OURS, *flags) as ours, forms.server(REAL, *flags) as real:
         ours.start()
         real.start()
@@ -284,7 +286,8 @@ def compare_as_clients(forms, *flags):
             context = forms.context(ssl.PROTOCOL_TLS_CLIENT, form)
             port, is_served = ask(ours, context)
             reason = None if is_served else ours.logged(f'127.0.0.1:{port}"')[-1]
-            is_judged = takes_mapped or "::ffff:" not in form.name
+            is_judged = (takes_mapped or "::ffff:" not in form.name) and (
+                takes_negative or form.name != "a negative serial number")
             if is_judged and ask(real, context)[1] != (form.refusal is None):
                 wrong.append(f"{form.name}: etcd does the opposite")
             if is_served != (form.refusal is None) or reason and form.refusal not in reason:
