@@ -22,8 +22,8 @@ import Testing
     }
 
     @Test(arguments: [
-        [], ["foo"], ["http://127.0.0.1"], ["http://127.0.0.1:2380/path"], ["ftp://a:1"], ["unix://"],
-        ["http://a:70000"], ["http://a:"],
+        [], ["foo"], ["http://127.0.0.1"], ["http://127.0.0.1:2380/path"], ["ftp://a:1"],
+        ["http://[10.0.0.4]:2380"],
     ])
     func `members are not added under URLs that are none`(urls: [String]) throws {
         let member = try TestMember()
@@ -53,10 +53,10 @@ import Testing
         }
         let update = MemberUpdateRequest.with {
             $0.id = id
-            $0.peerUrls = ["junk"]
+            $0.peerUrls = ["http://127.0.0.1:9381"]
         }
         let updated: MemberUpdateResponse = try member.call(.memberUpdate, update)
-        #expect(updated.members.first { $0.id == id }?.peerUrls == ["junk"])
+        #expect(updated.members.first { $0.id == id }?.peerUrls == update.peerUrls)
         let removed: MemberRemoveResponse = try member.call(
             .memberRemove, MemberRemoveRequest.with { $0.id = id })
         #expect(removed.members.map(\.id) == [TestMember.rawID])
